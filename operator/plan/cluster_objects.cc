@@ -28,20 +28,18 @@ namespace {
 
 desired::Present present_of(const api::KafkaCluster& now, const ClusterObserved& observed,
                             const desired::Defaults& defaults) {
-  desired::Present present{
-      .config_map = find_owned(observed, {"ConfigMap", now.name_space, desired::config_map_name(now.name)}),
-      .set = find_owned(observed, {"StatefulSet", now.name_space, desired::stateful_set_name(now.name)}),
-      .addresses = client_addresses(now, observed, defaults),
-      .assigned = assigned_services(now, observed, defaults),
-      .live_keys = live_keys(now, observed),
-      .recoveries = {},
-      .has_log = metadata_log_annotation(now, observed),
-      .has_served = has_served(now, observed),
-      .has_lagging_replicas =
-          observed.kafka.is_certain() ? has_lagging_replicas(observed.kafka) : allows_no_eviction(observed)};
+  desired::Present present{.config_map = find_config_map(now, observed),
+                           .set = find_stateful_set(now, observed),
+                           .addresses = client_addresses(now, observed, defaults),
+                           .assigned = assigned_services(now, observed, defaults),
+                           .live_keys = live_keys(now, observed),
+                           .recoveries = {},
+                           .has_log = metadata_log_annotation(now, observed),
+                           .has_served = has_served(now, observed),
+                           .has_lagging_replicas = observed.kafka.is_certain() ? has_lagging_replicas(observed.kafka)
+                                                                               : allows_no_eviction(observed)};
   for (const kube::Object& object : observed.owned) {
-    const auto& kinds = desired::kRouteKinds;
-    if (std::find(kinds.begin(), kinds.end(), object.kind()) != kinds.end()) present.route_kinds.insert(object.kind());
+    if (std::ranges::count(desired::kRouteKinds, object.kind()) > 0) present.route_kinds.insert(object.kind());
   }
   for (const PodFacts& pod : observed.pods) {
     if (desired::log_source(pod.log_from)) present.recoveries.insert(pod.log_from);
@@ -49,18 +47,21 @@ desired::Present present_of(const api::KafkaCluster& now, const ClusterObserved&
   return present;
 }
 
-bool is_ours(const api::KafkaCluster& cluster, const kube::Object& object) {
-  const kube::Json& metadata = object.json()["metadata"];
-  if (!metadata.contains("ownerReferences")) return false;
-  return std::any_of(metadata["ownerReferences"].begin(), metadata["ownerReferences"].end(),
-                     [&](const kube::Json& owner) { return owner.value("uid", "") == cluster.uid; });
-}
-
 }  // namespace
 
+bool is_owned_by(const api::KafkaCluster& cluster, const kube::Object& object) {
+  return std::ranges::any_of(object.json()["metadata"].value("ownerReferences", kube::Json::array()),
+                             [&](const kube::Json& owner) { return owner.value("uid", "") == cluster.uid; });
+}
+
+kube::Object annotated(const kube::Object& object, std::string_view name, const std::string& value) {
+  kube::Json changed = object.json();
+  changed["metadata"]["annotations"][std::string(name)] = value;
+  return kube::Object(std::move(changed));
+}
+
 const kube::Object& stateful_set_of(const std::vector<kube::Object>& wanted) {
-  const auto found =
-      std::find_if(wanted.begin(), wanted.end(), [](const kube::Object& one) { return one.kind() == "StatefulSet"; });
+  const auto found = std::ranges::find(wanted, "StatefulSet", &kube::Object::kind);
   ENSURE(found != wanted.end());
   return *found;
 }
@@ -87,22 +88,28 @@ void plan_budget(const api::KafkaCluster& cluster, const ClusterObserved& observ
     }
   }
   const kube::Object* const second = budget_for_pending(cluster, observed);
-  if (budgets.size() == 1 && second != nullptr && !second->is_deleting() && is_ours(cluster, *second)) {
+  if (budgets.size() == 1 && second != nullptr && !second->is_deleting() && is_owned_by(cluster, *second)) {
     plan.steps.emplace_back(DeleteObject{second->key(), second->uid()});
   }
 }
 
 const kube::Object* find_owned(const ClusterObserved& observed, const kube::ObjectKey& key) {
-  const auto found = std::find_if(observed.owned.begin(), observed.owned.end(),
-                                  [&](const kube::Object& one) { return one.key() == key; });
+  const auto found = std::ranges::find(observed.owned, key, &kube::Object::key);
   return found == observed.owned.end() ? nullptr : &*found;
+}
+
+const kube::Object* find_config_map(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
+  return find_owned(observed, {"ConfigMap", cluster.name_space, desired::config_map_name(cluster.name)});
+}
+
+const kube::Object* find_stateful_set(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
+  return find_owned(observed, {"StatefulSet", cluster.name_space, desired::stateful_set_name(cluster.name)});
 }
 
 std::vector<kube::Object> wanted_objects(const api::KafkaCluster& now, const ClusterObserved& observed,
                                          const desired::Defaults& defaults) {
   std::vector<kube::Object> result = objects_with_rollout(now, observed, defaults, present_of(now, observed, defaults));
-  const auto budget = std::find_if(result.begin(), result.end(),
-                                   [](const kube::Object& one) { return one.kind() == "PodDisruptionBudget"; });
+  const auto budget = std::ranges::find(result, "PodDisruptionBudget", &kube::Object::kind);
   if (budget != result.end()) {
     const std::vector<kube::Object> budgets = with_room_for_pending(*budget, now, observed);
     result.insert(result.erase(budget), budgets.begin(), budgets.end());
@@ -118,9 +125,8 @@ void plan_objects(const api::KafkaCluster& cluster, const std::vector<kube::Obje
   const std::string hash = desired::template_hash_of(stateful_set_of(wanted));
   for (const kube::Object& object : observed.owned) {
     if (leads_to_old_pods(object, hash, observed)) continue;
-    const bool is_wanted =
-        std::any_of(wanted.begin(), wanted.end(), [&](const kube::Object& one) { return one.key() == object.key(); });
-    if (is_wanted || object.is_deleting() || !is_ours(cluster, object)) continue;
+    const bool is_wanted = std::ranges::find(wanted, object.key(), &kube::Object::key) != wanted.end();
+    if (is_wanted || object.is_deleting() || !is_owned_by(cluster, object)) continue;
     plan.steps.push_back(DeleteObject{object.key(), object.uid()});
   }
 }
@@ -162,7 +168,7 @@ bool plan_addresses(api::KafkaCluster& now, const ClusterObserved& observed, con
 void plan_advertised(const api::KafkaCluster& now, const ClusterObserved& observed, const desired::Defaults& defaults,
                      Plan& plan) {
   if (!observed.kafka.is_certain()) return;
-  const desired::Addresses known = present_of(now, observed, defaults).addresses;
+  const desired::Addresses known = client_addresses(now, observed, defaults);
   for (const metadata::BrokerReport& broker : observed.kafka.brokers) {
     std::string moved;
     for (const api::ListenerSpec& listener : now.listeners) {

@@ -13,6 +13,12 @@ std::vector<kube::Object> wanted_objects(const api::KafkaCluster& now, const Clu
                                          const desired::Defaults& defaults);
 // The owned object with this key; null if there is none.
 const kube::Object* find_owned(const ClusterObserved& observed, const kube::ObjectKey& key);
+// The brokers' ConfigMap and StatefulSet; null if they do not exist.
+const kube::Object* find_config_map(const api::KafkaCluster& cluster, const ClusterObserved& observed);
+const kube::Object* find_stateful_set(const api::KafkaCluster& cluster, const ClusterObserved& observed);
+bool is_owned_by(const api::KafkaCluster& cluster, const kube::Object& object);
+// A copy of the object with this annotation.
+kube::Object annotated(const kube::Object& object, std::string_view name, const std::string& value);
 // Applies the wanted objects that differ, and deletes owned objects that are no longer wanted.
 void plan_objects(const api::KafkaCluster& cluster, const std::vector<kube::Object>& wanted,
                   const ClusterObserved& observed, Plan& plan);

@@ -50,13 +50,7 @@ bool contains(const Json& present, const Json& wanted) {
       return found != present.end() && contains(*found, member.value());
     });
   }
-  if (wanted.is_array()) {
-    if (!present.is_array() || present.size() != wanted.size()) return false;
-    for (size_t i = 0; i < wanted.size(); ++i) {
-      if (!contains(present[i], wanted[i])) return false;
-    }
-    return true;
-  }
+  if (wanted.is_array()) return present.is_array() && std::ranges::equal(present, wanted, contains);
   return present == wanted;
 }
 
@@ -74,12 +68,6 @@ std::string hash_of_fields(const kube::Object& wanted) {
   if (annotations.empty()) fields["metadata"].erase("annotations");
   if (fields.contains("spec")) fields["spec"].erase("volumeClaimTemplates");
   return kube::text_hash(fields.dump());
-}
-
-const kube::Object* owned(const ClusterObserved& observed, std::string_view kind, const std::string& name) {
-  const auto found = std::find_if(observed.owned.begin(), observed.owned.end(),
-                                  [&](const kube::Object& one) { return one.kind() == kind && one.name() == name; });
-  return found == observed.owned.end() ? nullptr : &*found;
 }
 
 // Waits until all pods have nodes, so that the list is complete.
@@ -101,10 +89,9 @@ void warn_of_unfitness(const api::KafkaCluster& cluster, const ClusterObserved& 
 
 // The version of the defaults that the cluster was created with; see desired::kDefaults.
 std::string defaults_of(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
-  const bool has_begun = owned(observed, "ConfigMap", desired::config_map_name(cluster.name)) != nullptr ||
-                         !observed.pods.empty() || !cluster.object.text_at({"status", "clusterId"}).empty() ||
-                         std::any_of(observed.claims.begin(), observed.claims.end(),
-                                     [](const ClaimFacts& claim) { return claim.has_log; });
+  const bool has_begun = find_config_map(cluster, observed) != nullptr || !observed.pods.empty() ||
+                         !cluster.object.text_at({"status", "clusterId"}).empty() ||
+                         std::ranges::any_of(observed.claims, &ClaimFacts::has_log);
   return has_begun ? remembered(cluster, observed, desired::kDefaults) : std::string(desired::kCurrentDefaults);
 }
 
@@ -135,8 +122,8 @@ bool plan_brokers(const api::KafkaCluster& now, std::optional<int32_t> brokers, 
                   const desired::Defaults& defaults, Plan& plan) {
   const size_t applied = plan.steps.size();
   // A change of the pod may repair a broker that is not ready and therefore cannot vote.
-  const bool repairs = std::any_of(observed.pods.begin(), observed.pods.end(),
-                                   [&](const PodFacts& pod) { return !pod.is_ready && pod.is_outdated(hash); });
+  const bool repairs =
+      std::ranges::any_of(observed.pods, [&](const PodFacts& pod) { return !pod.is_ready && pod.is_outdated(hash); });
   if (repairs) plan_restart(now, brokers.value_or(0), hash, observed, plan, canary);
   // Add voters before other restarts: among more voters, one that restarts matters less.
   const bool is_busy = plan.steps.size() > applied || plan.ask;
@@ -198,9 +185,7 @@ std::vector<kube::Object> with_services_for(int32_t brokers, const std::vector<k
   std::vector<kube::Object> result;
   const desired::AssignedByName assigned = assigned_services(all, observed, defaults);
   for (kube::Object& service : desired::external_services(all, defaults, assigned)) {
-    const bool is_new =
-        std::none_of(wanted.begin(), wanted.end(), [&](const kube::Object& one) { return one.key() == service.key(); });
-    if (is_new) result.push_back(std::move(service));
+    if (std::ranges::count(wanted, service.key(), &kube::Object::key) == 0) result.push_back(std::move(service));
   }
   result.insert(result.end(), wanted.begin(), wanted.end());
   return result;
@@ -259,19 +244,19 @@ int32_t ready_count(const std::vector<PodFacts>& pods) {
 std::string cluster_id_of(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
   // The annotation counts until brokers have served under an id, so that users can correct it.
   std::string given = cluster.object.annotation(desired::kClusterIdAnnotation);
-  if (!given.empty() && cluster.object.text_at({"status", "clusterId"}).empty()) return given;
-  const kube::Object* const map = owned(observed, "ConfigMap", desired::config_map_name(cluster.name));
-  if (map != nullptr) {
+  std::string served = cluster.object.text_at({"status", "clusterId"});
+  if (!given.empty() && served.empty()) return given;
+  if (const kube::Object* const map = find_config_map(cluster, observed)) {
     if (std::string id = map->annotation(desired::kClusterIdAnnotation); !id.empty()) return id;
   }
-  if (std::string id = cluster.object.text_at({"status", "clusterId"}); !id.empty()) return id;
+  if (!served.empty()) return served;
   const std::string claimed = claimed_id(cluster, observed);
   return claimed.empty() ? desired::cluster_id_from(cluster.uid) : claimed;
 }
 
 api::KafkaCluster followed(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
   api::KafkaCluster result = cluster;
-  const kube::Object* const set = owned(observed, "StatefulSet", desired::stateful_set_name(cluster.name));
+  const kube::Object* const set = find_stateful_set(cluster, observed);
   if (const std::optional<LeftClaims> left = left_claims(cluster, observed)) result.replicas = left->brokers;
   if (set != nullptr) {
     result.replicas =
@@ -282,14 +267,9 @@ api::KafkaCluster followed(const api::KafkaCluster& cluster, const ClusterObserv
   // Without the annotation its last value still counts, so that its removal restarts no broker.
   const std::string restarted = remembered(cluster, observed, desired::kRestart);
   const auto remember = [&result](std::string_view name, const std::string& value) {
-    if (result.object.annotation(name) == value) return;
-    Json object = result.object.json();
-    object["metadata"]["annotations"][std::string(name)] = value;
-    result.object = kube::Object(std::move(object));
+    if (result.object.annotation(name) != value) result.object = annotated(result.object, name, value);
   };
-  if (!restarted.empty() && cluster.object.annotation(desired::kRestart).empty()) {
-    remember(desired::kRestart, restarted);
-  }
+  if (cluster.object.annotation(desired::kRestart).empty()) remember(desired::kRestart, restarted);
   remember(desired::kDefaults, defaults_of(cluster, observed));
   remember(desired::kLogFrom, log_from(result, observed));
   remember(desired::kRestoreRevision, followed_restore_revision(result, observed));
@@ -299,9 +279,7 @@ api::KafkaCluster followed(const api::KafkaCluster& cluster, const ClusterObserv
 }
 
 kube::Object with_applied_hash(const kube::Object& wanted) {
-  Json object = wanted.json();
-  object["metadata"]["annotations"][std::string(desired::kAppliedHash)] = hash_of_fields(wanted);
-  return kube::Object(std::move(object));
+  return annotated(wanted, desired::kAppliedHash, hash_of_fields(wanted));
 }
 
 Applied applied_as(const kube::Object& wanted, const kube::Object& stored) {
@@ -338,14 +316,11 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   tell_of_crashes(cluster, observed, plan);
   if (const std::vector<SpecFault> found = faults(cluster, defaults); !found.empty()) {
     const std::string reason(found[0].reason);
-    std::string message;
-    for (const SpecFault& fault : found) message.append(message.empty() ? "" : "; ").append(fault.words);
-    plan.conditions = {{std::string(kReady), ConditionStatus::no, reason, message, true}, availability(observed)};
+    const std::string message = join(found, "; ", [](const SpecFault& fault) { return fault.words; });
+    plan.conditions = {stalled(reason, message), availability(observed)};
     plan.blocked_by.push_back({reason, "KafkaCluster " + cluster.name, message});
     plan_budget(cluster, observed, plan);
-    const Json* const before = cluster.object.condition(kReady);
-    const bool is_told = before != nullptr && before->value("message", "") == message;
-    if (!is_told) plan.notes.push_back({true, reason, message});
+    if (in_status(cluster.object, kReady, "message") != message) plan.notes.push_back({true, reason, message});
     warn_of_ignored(cluster, defaults, plan);
     if (plan.warning) plan.conditions.push_back(*plan.warning);
     return plan;
@@ -416,11 +391,10 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
 
   if (plan.conditions.empty()) plan.conditions.push_back(ready_condition(now, observed));
   if (lacks_addresses && plan.conditions.back().status == ConditionStatus::yes) {
-    plan.conditions.back() = {std::string(kReady), ConditionStatus::no, "WaitingForAddresses",
-                              plan.blocked_by.front().message};
+    plan.conditions.back() = waiting("WaitingForAddresses", plan.blocked_by.front().message);
   }
   if (left && plan.conditions.back().status == ConditionStatus::yes) {
-    plan.conditions.back() = {std::string(kReady), ConditionStatus::no, "LeftClaims", left->words, true};
+    plan.conditions.back() = stalled("LeftClaims", left->words);
   }
   const bool is_ready = plan.conditions.back().status == ConditionStatus::yes;
   plan.conditions.push_back(availability(observed));

@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "broker/base/strings.h"
 #include "broker/metadata/config/group_config.h"
 #include "broker/metadata/config/topic_config.h"
 
@@ -50,9 +51,7 @@ ConfigChanges changes_to_config(const kube::Object& resource, const admin::Confi
 }
 
 std::string key_list(const ConfigChanges& changes) {
-  std::string keys;
-  for (const auto& [key, value] : changes) keys.append(keys.empty() ? "" : ", ").append(key);
-  return keys;
+  return join(changes, ", ", [](const auto& change) { return change.first; });
 }
 
 }  // namespace millrace::plan

@@ -9,8 +9,7 @@ namespace millrace::plan {
 
 Standing standing_of(const std::vector<Condition>& conditions, bool is_seen) {
   const auto find = [&](std::string_view type) {
-    const auto at =
-        std::find_if(conditions.begin(), conditions.end(), [&](const auto& one) { return one.type == type; });
+    const auto at = std::ranges::find(conditions, type, &Condition::type);
     return at == conditions.end() ? nullptr : &*at;
   };
   const auto as = [](std::string_view type, const Condition& why) {
@@ -20,11 +19,7 @@ Standing standing_of(const std::vector<Condition>& conditions, bool is_seen) {
   const Condition* const progress = find(kProgressing);
   if (ready == nullptr) return {};
   const bool is_ready = ready->status == ConditionStatus::yes;
-  if (!is_ready && ready->needs_user) {
-    Standing stalled = as(kStalled, *ready);
-    stalled.is_settled = true;
-    return stalled;
-  }
+  if (!is_ready && ready->needs_user) return {.note = as(kStalled, *ready).note, .is_settled = true};
   if (progress != nullptr && progress->reason == kPaused) {
     return is_seen ? Standing{.note = {}, .is_settled = true} : as(kReconciling, *progress);
   }

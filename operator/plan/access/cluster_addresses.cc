@@ -1,8 +1,10 @@
 #include "operator/plan/access/cluster_addresses.h"
 
 #include <algorithm>
+#include <iterator>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <span>
 
 #include "broker/base/host_port.h"
 #include "broker/base/numbers.h"
@@ -44,11 +46,14 @@ void add(const std::string& host, uint16_t port, std::string& list) {
   if (!host.empty()) list += (list.empty() ? "" : ",") + host_port(host, port);
 }
 
+std::span<const PodFacts> bootstrap_pods(const ClusterObserved& observed) {
+  return std::span(observed.pods).first(std::min(kBootstrapBrokersMax, observed.pods.size()));
+}
+
 std::string bootstrap_of_brokers(const api::KafkaCluster& cluster, const api::ListenerSpec& listener,
                                  const ClusterObserved& observed) {
   std::string result;
-  for (size_t i = 0; i < std::min(kBootstrapBrokersMax, observed.pods.size()); ++i) {
-    const PodFacts& pod = observed.pods[i];
+  for (const PodFacts& pod : bootstrap_pods(observed)) {
     const auto address = address_of_broker(cluster, listener, pod.ordinal, observed);
     if (address) add(address->host.empty() ? pod.host_ip : address->host, address->port, result);
   }
@@ -84,8 +89,7 @@ void recall_node_ports(const api::KafkaCluster& cluster, const api::ListenerSpec
     if (!assigned.contains(service) && !is_port_refused(cluster, service))
       assigned[service].node_port = first_port(addresses);
   };
-  const kube::Object* const map =
-      find_owned(observed, {"ConfigMap", cluster.name_space, desired::config_map_name(cluster.name)});
+  const kube::Object* const map = find_config_map(cluster, observed);
   for (int32_t i = 0; listener.advertised.port.text.empty() && i < cluster.replicas; ++i) {
     std::string file = desired::advertised_before(cluster, map, i).value_or("");
     std::replace_if(
@@ -103,21 +107,22 @@ void recall_node_ports(const api::KafkaCluster& cluster, const api::ListenerSpec
   }
 }
 
+// The Services of the external listeners as they would be if Kubernetes had assigned nothing.
+std::vector<kube::Object> listener_services(const api::KafkaCluster& cluster, const desired::Defaults& defaults) {
+  std::vector<kube::Object> all = desired::external_services(cluster, defaults, {});
+  std::ranges::copy(desired::external_bootstrap_services(cluster, defaults, {}), std::back_inserter(all));
+  return all;
+}
+
 void warn_of_classes(const api::KafkaCluster& cluster, const ClusterObserved& observed,
                      const desired::Defaults& defaults, Plan& plan) {
   std::vector<std::string> kept;
-  const auto compare = [&](const std::vector<kube::Object>& wanted) {
-    for (const kube::Object& service : wanted) {
-      const kube::Object* const there = find_service(cluster, service.name(), observed);
-      if (there == nullptr || service.text_at({"spec", "type"}) != "LoadBalancer") continue;
-      const desired::Assigned has = desired::assigned_to(*there);
-      if (has.balancer_class && *has.balancer_class != service.text_at({"spec", "loadBalancerClass"})) {
-        kept.push_back(service.name());
-      }
-    }
-  };
-  compare(desired::external_services(cluster, defaults, {}));
-  compare(desired::external_bootstrap_services(cluster, defaults, {}));
+  for (const kube::Object& service : listener_services(cluster, defaults)) {
+    const kube::Object* const there = find_service(cluster, service.name(), observed);
+    if (there == nullptr || service.text_at({"spec", "type"}) != "LoadBalancer") continue;
+    const std::optional<std::string> has = desired::assigned_to(*there).balancer_class;
+    if (has && *has != service.text_at({"spec", "loadBalancerClass"})) kept.push_back(service.name());
+  }
   if (kept.empty()) return;
   warn("CannotChangeLoadBalancerClass",
        "these Services keep their load balancers, because Kubernetes cannot change the class of an existing Service: " +
@@ -158,14 +163,10 @@ desired::Addresses client_addresses(const api::KafkaCluster& cluster, const Clus
 desired::AssignedByName assigned_services(const api::KafkaCluster& cluster, const ClusterObserved& observed,
                                           const desired::Defaults& defaults) {
   desired::AssignedByName result;
-  const auto add_all = [&](const std::vector<kube::Object>& wanted) {
-    for (const kube::Object& service : wanted) {
-      const kube::Object* const there = find_service(cluster, service.name(), observed);
-      if (there != nullptr) result.emplace(service.name(), desired::assigned_to(*there));
-    }
-  };
-  add_all(desired::external_services(cluster, defaults, {}));
-  add_all(desired::external_bootstrap_services(cluster, defaults, {}));
+  for (const kube::Object& service : listener_services(cluster, defaults)) {
+    const kube::Object* const there = find_service(cluster, service.name(), observed);
+    if (there != nullptr) result.emplace(service.name(), desired::assigned_to(*there));
+  }
   for (const api::ListenerSpec& listener : cluster.listeners) {
     if (listener.type == "nodeport") recall_node_ports(cluster, listener, observed, result);
   }
@@ -188,8 +189,7 @@ std::string external_bootstrap(const api::KafkaCluster& cluster, const api::List
     add(given.host.empty() && assigned ? assigned->host : given.host, port, result);
     return result;
   }
-  for (size_t i = 0; i < std::min(kBootstrapBrokersMax, observed.pods.size()); ++i) {
-    const PodFacts& pod = observed.pods[i];
+  for (const PodFacts& pod : bootstrap_pods(observed)) {
     const std::string host = node_address(listener, pod);
     add(host.empty() ? pod.host_ip : host, port, result);
   }

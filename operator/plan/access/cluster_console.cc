@@ -161,11 +161,10 @@ std::optional<Condition> roll_out_console(const api::KafkaCluster& cluster, cons
       if (rollout.is_rolled_back()) wanted = *std::move(before);
     }
   }
-  Json stored{{"revision", rollout.revision}, {"previous", rollout.previous}}, deployment = wanted.back().json();
+  Json stored{{"revision", rollout.revision}, {"previous", rollout.previous}};
   rollout.write(stored);
-  deployment["metadata"]["annotations"][std::string(desired::kRollout)] =
-      stored.dump(-1, ' ', false, Json::error_handler_t::replace);
-  wanted.back() = kube::Object(std::move(deployment));
+  wanted.back() =
+      annotated(wanted.back(), desired::kRollout, stored.dump(-1, ' ', false, Json::error_handler_t::replace));
   if (!rollout.has_failed() || rollout.previous.is_null()) return std::nullopt;
   const Condition failed = rollout.condition(console_change(rollout), "The console is");
   return console_not_ready(failed.reason, failed.message);
@@ -179,31 +178,23 @@ std::set<PodDependency> console_rollback_dependencies(const api::KafkaCluster& c
 }
 
 bool is_of_console(const api::KafkaCluster& cluster, const kube::Object& object) {
-  const kube::Json owners = object.json()["metadata"].value("ownerReferences", kube::Json::array());
-  if (owners.empty()) {
-    return object.label(desired::kClusterLabel) == cluster.name &&
-           object.label(desired::kComponentLabel) == desired::kConsole &&
-           !object.annotation(desired::kSettings).empty();
-  }
-  return std::any_of(owners.begin(), owners.end(),
-                     [&](const kube::Json& owner) { return owner.value("uid", "") == cluster.uid; });
+  if (!object.json()["metadata"].value("ownerReferences", Json::array()).empty()) return is_owned_by(cluster, object);
+  return object.label(desired::kClusterLabel) == cluster.name &&
+         object.label(desired::kComponentLabel) == desired::kConsole && !object.annotation(desired::kSettings).empty();
 }
 
 Plan plan_console(const api::KafkaCluster& cluster, const ConsoleObserved& observed,
                   const desired::Defaults& defaults) {
   Plan plan;
-  if (!cluster.console) {
+  const std::optional<Condition> refusal = cluster.console ? console_refusal(cluster, observed.objects) : std::nullopt;
+  if (refusal) plan.conditions.push_back(*refusal);
+  if (!cluster.console || refusal) {
     remove_console(cluster, observed.objects, plan);
-  } else if (const std::optional<Condition> refusal = console_refusal(cluster, observed.objects)) {
-    remove_console(cluster, observed.objects, plan);
-    plan.conditions.push_back(*refusal);
   } else {
     std::vector<kube::Object> wanted =
         desired::console_objects(cluster, defaults, observed.files, observed.objects.missing_kinds);
     const std::optional<Condition> failed = roll_out_console(cluster, observed, defaults, wanted);
-    for (const kube::Object& object : wanted) {
-      plan_apply(object, observed.objects, plan);
-    }
+    for (const kube::Object& object : wanted) plan_apply(object, observed.objects, plan);
     plan.conditions.push_back(failed && observed.problems.empty() ? *failed
                                                                   : console_state(cluster, wanted.back(), observed));
   }

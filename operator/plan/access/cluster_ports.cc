@@ -41,9 +41,7 @@ void keep_policy_ports(const Json& present, Json& wanted) {
     // Peers that are no longer wanted must not last. The second rule admits only brokers and the operator.
     Json& ports = (same == wanted.end() ? wanted.at(1) : *same)["ports"];
     for (const Json& old : rule.value("ports", Json::array())) {
-      const auto is_listed = [&](const Json& one) {
-        return std::find(one["ports"].begin(), one["ports"].end(), old) != one["ports"].end();
-      };
+      const auto is_listed = [&](const Json& one) { return std::ranges::count(one["ports"], old) > 0; };
       const bool is_named = old.value("port", Json()).is_string();
       if (is_named && std::none_of(wanted.begin(), wanted.end(), is_listed)) ports.push_back(old);
     }

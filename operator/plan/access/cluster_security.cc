@@ -19,15 +19,14 @@ using desired::BrokerTls;
 
 // The stage of TLS between brokers that the cluster has reached; nothing for a new cluster.
 std::optional<BrokerTls> present_broker_tls(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
-  if (const auto* set =
-          find_owned(observed, {"StatefulSet", cluster.name_space, desired::stateful_set_name(cluster.name)})) {
+  if (const auto* set = find_stateful_set(cluster, observed)) {
     return desired::broker_tls_of(set->text_at({"spec", "template", "metadata", "annotations", desired::kBrokerTls}));
   }
   // A pod that is being deleted may belong to an earlier cluster of this name.
   for (const PodFacts& pod : observed.pods) {
     if (!pod.is_deleting) return desired::broker_tls_of(pod.broker_tls);
   }
-  const auto* map = find_owned(observed, {"ConfigMap", cluster.name_space, desired::config_map_name(cluster.name)});
+  const auto* map = find_config_map(cluster, observed);
   return map == nullptr ? std::nullopt : std::optional(desired::broker_tls_of(desired::made_broker_tls(*map)));
 }
 
@@ -61,9 +60,7 @@ bool supports_tls(const api::KafkaCluster& cluster, const desired::Defaults& def
 void follow_security(const ClusterObserved& observed, api::KafkaCluster& followed) {
   const BrokerTls stage = broker_tls_stage(followed, observed);
   if (followed.object.annotation(desired::kBrokerTls) != desired::to_string(stage)) {
-    kube::Json object = followed.object.json();
-    object["metadata"]["annotations"][std::string(desired::kBrokerTls)] = desired::to_string(stage);
-    followed.object = kube::Object(std::move(object));
+    followed.object = annotated(followed.object, desired::kBrokerTls, desired::to_string(stage));
   }
   if (stage == BrokerTls::disabled || !desired::is_secure(followed)) return;
   followed.listeners.push_back({.name = std::string(desired::kOperatorListener),
@@ -74,30 +71,25 @@ void follow_security(const ClusterObserved& observed, api::KafkaCluster& followe
 
 void add_security_faults(const api::KafkaCluster& cluster, const desired::Defaults& defaults,
                          std::vector<SpecFault>& faults) {
+  const auto refuse = [&](std::string words) { faults.push_back({"NotSupported", std::move(words)}); };
   const auto authorizer = cluster.config.find("authorizer.class.name");
   if (authorizer != cluster.config.end() && !authorizer->second.empty()) {
-    faults.push_back({"NotSupported", "spec.config sets authorizer.class.name: set spec.authorization instead"});
+    refuse("spec.config sets authorizer.class.name: set spec.authorization instead");
   }
-  if (defaults.is_local && cluster.broker_tls == true) {
-    faults.push_back({"NotSupported", "the local backend has no TLS: remove spec.brokerTls"});
-  }
+  if (defaults.is_local && cluster.broker_tls == true) refuse("the local backend has no TLS: remove spec.brokerTls");
   if (const std::string dropped = desired::dropped_security_setting(cluster); !dropped.empty()) {
-    faults.push_back(
-        {"NotSupported", "command or args in spec.template.pod drop the brokers' settings for security, such as " +
-                             dropped + ": remove them, and use spec.config or env instead"});
+    refuse("command or args in spec.template.pod drop the brokers' settings for security, such as " + dropped +
+           ": remove them, and use spec.config or env instead");
   }
   if (!desired::is_secure(cluster)) return;
   if (cluster.broker_tls == false) {
-    faults.push_back(
-        {"NotSupported", "TLS, authentication and authorization need TLS between brokers: remove spec.brokerTls"});
+    refuse("TLS, authentication and authorization need TLS between brokers: remove spec.brokerTls");
   }
-  if (defaults.is_local) {
-    faults.push_back({"NotSupported", "the local backend has no TLS, authentication or authorization: remove them"});
-  }
+  if (defaults.is_local) refuse("the local backend has no TLS, authentication or authorization: remove them");
   for (const api::ListenerSpec& listener : cluster.listeners) {
     if (listener.port != desired::kOperatorPort) continue;
-    faults.push_back({"NotSupported", "listener " + listener.name + " has port " + std::to_string(listener.port) +
-                                          ", which a secure cluster reserves for the operator: choose another port"});
+    refuse("listener " + listener.name + " has port " + std::to_string(listener.port) +
+           ", which a secure cluster reserves for the operator: choose another port");
   }
 }
 

@@ -1,7 +1,5 @@
 #include "operator/plan/bucket/cluster_backup.h"
 
-#include <nlohmann/json.hpp>
-
 #include "broker/base/printable.h"
 #include "broker/metadata/state/recovery_report.h"
 #include "operator/desired/names.h"
@@ -14,13 +12,10 @@ constexpr const char* kEarlierBackupReason = "EarlierBackup";
 constexpr int64_t kBackupStatusStepMs = 30'000;
 constexpr int64_t kBackupProblemGraceMs = 30'000;  // an election or a restart can spoil a few restore points
 
-bool wants_backup(const api::KafkaCluster& cluster) {
-  return cluster.object_storage && cluster.object_storage->backup.enabled;
-}
-
 // A disabled backup can fail to delete itself, and a dynamic configuration can enable one.
 bool has_backup_condition(const api::KafkaCluster& cluster, const KafkaFacts& kafka) {
-  return wants_backup(cluster) || (kafka.is_certain() && kafka.recovery && !kafka.recovery->backup_problem.empty());
+  const bool is_wanted = cluster.object_storage && cluster.object_storage->backup.enabled;
+  return is_wanted || (kafka.is_certain() && kafka.recovery && !kafka.recovery->backup_problem.empty());
 }
 
 Condition backup_condition(const KafkaFacts& kafka) {
@@ -52,11 +47,6 @@ Condition backup_condition(const KafkaFacts& kafka) {
   return {type, ConditionStatus::yes, "UpToDate", "the backup has a recent restore point"};
 }
 
-std::string written_backup_field(const api::KafkaCluster& cluster, const char* field) {
-  const kube::Json* const written = cluster.object.condition(kBackupReady);
-  return written == nullptr ? "" : written->value(field, "");
-}
-
 std::string earlier_backup_words(const KafkaFacts& kafka) {
   if (!kafka.is_certain() || !kafka.recovery || kafka.recovery->earlier_backup_id.empty()) return "";
   const std::string id = printable(kafka.recovery->earlier_backup_id);
@@ -64,14 +54,12 @@ std::string earlier_backup_words(const KafkaFacts& kafka) {
          "point of " +
          kube::time_text(kafka.recovery->earlier_point_ms) +
          ". If it belongs to a lost cluster that this one should replace, create this cluster again on new volumes "
-         "with "
-         "`restoreFrom: {backupId: \"" +
+         "with `restoreFrom: {backupId: \"" +
          id + "\"}`. If nobody needs it, run `millrace backup delete " + id + " --cluster-is-gone`";
 }
 
 bool has_told_of_earlier_backup(const api::KafkaCluster& cluster) {
-  const kube::Json* const written = cluster.object.condition(kWarning);
-  return written != nullptr && written->value("reason", "") == kEarlierBackupReason;
+  return in_status(cluster.object, kWarning, "reason") == kEarlierBackupReason;
 }
 
 }  // namespace
@@ -99,7 +87,7 @@ void tell_of_backup(const api::KafkaCluster& cluster, const KafkaFacts& kafka, P
   if (!plan.steps.empty() || !has_backup_news(cluster, kafka)) return;
   if (is_failing) {
     plan.notes.push_back({true, condition.reason, condition.message});
-  } else if (condition.status == ConditionStatus::yes && written_backup_field(cluster, "status") == "False") {
+  } else if (condition.status == ConditionStatus::yes && in_status(cluster.object, kBackupReady, "status") == "False") {
     plan.notes.push_back({false, "BackupResumed", condition.message});
   }
 }
@@ -121,7 +109,7 @@ std::optional<api::BackupStatus> backup_status(const kube::Object& cluster, cons
 
 bool has_backup_news(const api::KafkaCluster& cluster, const KafkaFacts& kafka) {
   const std::string reason = has_backup_condition(cluster, kafka) ? backup_condition(kafka).reason : "";
-  return reason != written_backup_field(cluster, "reason");
+  return reason != in_status(cluster.object, kBackupReady, "reason");
 }
 
 }  // namespace millrace::plan

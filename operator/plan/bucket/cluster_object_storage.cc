@@ -1,7 +1,6 @@
 #include "operator/plan/bucket/cluster_object_storage.h"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 
 #include "broker/base/strings.h"
 #include "broker/objects/objects_config.h"
@@ -41,11 +40,6 @@ Condition object_storage_condition(const std::string& hash, const ClusterObserve
     return {type, ConditionStatus::unknown, "NotChecked", "not all brokers have checked the bucket yet"};
   }
   return {type, ConditionStatus::yes, "CheckPassed", "all running brokers can write, read, list and delete objects"};
-}
-
-bool is_in_status(const Condition& condition, const kube::Object& cluster) {
-  const kube::Json* const written = cluster.condition(condition.type);
-  return written != nullptr && written->value("message", "") == condition.message;
 }
 
 // "" without a bucket. The endpoint is not a part of it, because a store can change its address and keep its objects.
@@ -136,7 +130,7 @@ std::optional<api::ObjectStorageStatus> object_storage_status(const api::KafkaCl
 bool has_object_storage_news(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
   if (!cluster.object_storage) return false;
   const std::string hash = cluster.object.text_at({"status", "rollout", "revision"});
-  return !is_in_status(object_storage_condition(hash, observed), cluster.object);
+  return in_status(cluster.object, kObjectStorageReady, "message") != object_storage_condition(hash, observed).message;
 }
 
 }  // namespace millrace::plan

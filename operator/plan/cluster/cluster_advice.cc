@@ -78,12 +78,6 @@ Advice need_of(const Usage& usage, int32_t target, int32_t now) {
   return advice;
 }
 
-Advice at_maximum(Resource resource, int32_t now, const std::string& limit) {
-  const std::string excess =
-      resource == Resource::partitions ? "have too many partitions" : "use too much of their " + noun_of(resource);
-  return {.replicas = now, .reason = "brokers " + excess + ", but " + limit};
-}
-
 // The greater need. At the same size, one that needs no forecast comes first.
 Advice greater(const Advice& a, const Advice& b) {
   Advice result = b.replicas > a.replicas || (b.replicas == a.replicas && !b.is_for_load) ? b : a;
@@ -147,10 +141,10 @@ class Sizing {
   }
 
   const Usage* saturated_broker() const {
-    const auto hot = std::find_if(demand_.begin(), demand_.end(), [](const Usage& usage) {
-      return usage.is_load() && usage.peak >= kSaturatedPercent;
-    });
-    return hot == demand_.end() ? nullptr : &*hot;
+    for (const Usage& usage : demand_) {
+      if (usage.is_load() && usage.peak >= kSaturatedPercent) return &usage;
+    }
+    return nullptr;
   }
 
   static std::string peak_words(const Usage& usage) {
@@ -204,12 +198,10 @@ class Sizing {
 
   // Whether only new brokers of its own can relieve a rack of this resource. Leadership carries load to other racks.
   bool is_bound_to_racks(const Usage& overall) const {
-    if (fills_every_rack_) {
-      return !overall.is_load() || !is_balancing(kafka_) || need_of(overall, target(overall), now_).replicas > now_;
-    }
+    const bool needs_more = need_of(overall, target(overall), now_).replicas > now_;
+    if (fills_every_rack_) return !overall.is_load() || !is_balancing(kafka_) || needs_more;
     const bool is_balanced = kafka_.balancer && kafka_.balancer->phase == metadata::BalancerPhase::balanced;
-    return racks_.size() > 1 && racks_.size() <= kZonesMax && is_balanced &&
-           need_of(overall, target(overall), now_).replicas == now_;
+    return racks_.size() > 1 && racks_.size() <= kZonesMax && is_balanced && !needs_more;
   }
 
   // The size that gives a rack of `size` brokers up to `wanted`; the present size if the bounds allow it none more.
@@ -222,9 +214,11 @@ class Sizing {
   }
 
   Advice blocked(Resource resource) const {
-    return at_maximum(resource, now_,
-                      now_ >= bounds_.max ? "the number of brokers is at its maximum"
-                                          : "another broker in each rack would exceed the maximum number of brokers");
+    const std::string excess =
+        resource == Resource::partitions ? "have too many partitions" : "use too much of their " + noun_of(resource);
+    return stay("brokers " + excess + ", but " +
+                (now_ >= bounds_.max ? "the number of brokers is at its maximum"
+                                     : "another broker in each rack would exceed the maximum number of brokers"));
   }
 
   std::optional<Advice> for_more() const {
@@ -376,9 +370,7 @@ std::string objection_to(const Advice& advice, const api::KafkaCluster& cluster,
     return has_forecast ? objection_to_more(advice, cluster.replicas, *observed.forecast) : "";
   }
   if (advice.replicas == cluster.replicas) return "";
-  api::KafkaCluster smaller = cluster;
-  smaller.replicas = advice.replicas;
-  if (!may_shrink_to(smaller, observed)) {
+  if (!may_shrink_to(advice.replicas, cluster, observed)) {
     return "the brokers are underused, but fewer brokers would lack disk space or replicas for their own topics";
   }
   return has_forecast ? objection_to_fewer(cluster, observed, *observed.forecast) : "";

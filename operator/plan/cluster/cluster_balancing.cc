@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <nlohmann/json.hpp>
 
 #include "operator/desired/names.h"
 #include "operator/plan/cluster_plan.h"
@@ -76,12 +75,6 @@ bool has_empty_broker(const KafkaFacts& kafka) {
          std::any_of(kafka.brokers.begin(), kafka.brokers.end(), is_crowded);
 }
 
-// A rebalance continues until all is even, also under another operator. So the status reports it before the first move.
-bool has_begun(const api::KafkaCluster& cluster) {
-  const kube::Json* const progress = cluster.object.condition(kProgressing);
-  return progress != nullptr && progress->value("reason", "") == kRebalancing;
-}
-
 // True if a broker has less than half of the average number of replicas.
 bool is_lopsided(const ClusterObserved& observed) {
   int64_t total = 0;
@@ -98,23 +91,26 @@ bool is_lopsided(const ClusterObserved& observed) {
 // Moves replicas to brokers that have far fewer than others, which are mostly new brokers.
 std::optional<Condition> plan_rebalance(const api::KafkaCluster& cluster, const ClusterObserved& observed, Plan& plan) {
   if (!observed.kafka.is_certain()) return std::nullopt;
-  const auto rebalancing = [&](std::string words) {
-    plan.check_again = std::min(plan.check_again, has_begun(cluster) ? kCheckMoves : kCheckSoon);
-    return Condition{std::string(kProgressing), ConditionStatus::yes, std::string(kRebalancing), std::move(words)};
+  // A rebalance continues until all is even, also under another operator. So the status reports it before the first
+  // move.
+  const bool has_begun = in_status(cluster.object, kProgressing, "reason") == kRebalancing;
+  const auto rebalancing = [&](const std::string& words) {
+    plan.check_again = std::min(plan.check_again, has_begun ? kCheckMoves : kCheckSoon);
+    return Condition{std::string(kProgressing), ConditionStatus::yes, std::string(kRebalancing),
+                     "replicas are moving to brokers that have fewer: " + words};
   };
-  const std::string aim = "replicas are moving to brokers that have fewer: ";
-  if (!has_begun(cluster) && !is_lopsided(observed)) return std::nullopt;
+  if (!has_begun && !is_lopsided(observed)) return std::nullopt;
   // Racks may allow no move although the numbers of replicas differ.
-  const Question question{has_begun(cluster) ? Question::Kind::rebalance : Question::Kind::count_moves, 0};
+  const Question question{has_begun ? Question::Kind::rebalance : Question::Kind::count_moves, 0};
   if (!observed.answer || observed.answer->question != question) {
     plan.ask = question;
     return std::nullopt;
   }
   const ControllerReply& answer = *observed.answer;
   if (answer.error.empty() && answer.moves == 0 && answer.moves_left == 0) return std::nullopt;
-  if (!has_begun(cluster)) return rebalancing(aim + "starting");
-  if (!answer.error.empty()) return rebalancing(aim + answer.error);
-  return rebalancing(aim + std::to_string(answer.moves) + " moves in progress, " + std::to_string(answer.moves_left) +
+  if (!has_begun) return rebalancing("starting");
+  if (!answer.error.empty()) return rebalancing(answer.error);
+  return rebalancing(std::to_string(answer.moves) + " moves in progress, " + std::to_string(answer.moves_left) +
                      " to follow" + (answer.moves_remaining ? "; " + about(*answer.moves_remaining) + " left" : ""));
 }
 

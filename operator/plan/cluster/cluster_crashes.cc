@@ -30,8 +30,7 @@ std::string many_words(int crashes) { return std::to_string(crashes) + " brokers
 
 // Older CRDs drop status.brokers[].lastCrash, but keep the Warning condition, which names or counts the crashes.
 bool is_in_warning(const api::KafkaCluster& cluster, const std::string& words, int number, int pods) {
-  const Json* const warning = cluster.object.condition(kWarning);
-  const std::string message = warning == nullptr ? "" : warning->value("message", "");
+  const std::string message = in_status(cluster.object, kWarning, "message");
   if (message.find(words) != std::string::npos) return true;
   for (int counted = number; number > kCrashesNamedMax && counted <= pods; ++counted) {
     if (message.find(many_words(counted)) != std::string::npos) return true;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "broker/base/strings.h"
 #include "broker/base/strong_id.h"
 #include "operator/desired/names.h"
 #include "operator/kube/time.h"
@@ -108,21 +109,19 @@ Condition availability(const ClusterObserved& observed) {
 
 std::optional<Condition> why_not_serving(const ClusterObserved& observed) {
   const KafkaFacts& kafka = observed.kafka;
-  const auto no = [](std::string reason, std::string message) {
-    return Condition{std::string(kReady), ConditionStatus::no, std::move(reason), std::move(message)};
-  };
   if (!kafka.is_reachable)
-    return no("KafkaUnreachable", "the brokers are ready, but none of them answers: " + kafka.error);
-  if (!kafka.is_certain()) return no("NoController", "the brokers have no controller: " + kafka.no_controller);
+    return waiting("KafkaUnreachable", "the brokers are ready, but none of them answers: " + kafka.error);
+  if (!kafka.is_certain()) return waiting("NoController", "the brokers have no controller: " + kafka.no_controller);
   std::string down;
   for (const PodFacts& pod : observed.pods) {
     const metadata::BrokerReport* const broker = kafka.find(pod.ordinal);
     if (broker != nullptr && broker->fenced) down.append(down.empty() ? "" : ", ").append(pod.name);
   }
-  if (!down.empty()) return no("BrokersNotReady", "the controller counts the brokers of these pods as down: " + down);
+  if (!down.empty())
+    return waiting("BrokersNotReady", "the controller counts the brokers of these pods as down: " + down);
   const Condition available = availability(observed);
   if (available.status == ConditionStatus::yes) return std::nullopt;
-  return no(available.reason, available.message);
+  return waiting(available.reason, available.message);
 }
 
 bool has_lagging_replicas(const KafkaFacts& kafka) {
@@ -155,23 +154,14 @@ void tell_of_replicas(const KafkaFacts& kafka, Plan& plan, Condition& progressin
 
 Condition ready_condition(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
   if (const std::optional<LostVolumes> lost = lost_volumes(cluster, observed)) {
-    return {std::string(kReady), ConditionStatus::no, "VolumesLost", lost->words, true};
+    return stalled("VolumesLost", lost->words);
   }
   if (std::optional<Condition> missing = missing_voters(cluster, observed)) return std::move(*missing);
   if (std::optional<Condition> missing = missing_brokers(cluster, observed)) return std::move(*missing);
-  const int32_t ready = ready_count(observed.pods);
-  const std::string count = std::to_string(ready) + " of " + std::to_string(cluster.replicas) + " brokers are ready";
-  Condition result{std::string(kReady), ConditionStatus::no, "", count + pods_in_trouble(cluster, observed.pods)};
-  if (ready < cluster.replicas) {
-    result.reason = "BrokersNotReady";
-  } else if (std::optional<Condition> trouble = why_not_serving(observed)) {
-    return std::move(*trouble);
-  } else {
-    result.status = ConditionStatus::yes;
-    result.reason = "AllBrokersReady";
-    result.message = count;
-  }
-  return result;
+  const int32_t up = ready_count(observed.pods);
+  const std::string count = std::to_string(up) + " of " + std::to_string(cluster.replicas) + " brokers are ready";
+  if (up < cluster.replicas) return waiting("BrokersNotReady", count + pods_in_trouble(cluster, observed.pods));
+  return why_not_serving(observed).value_or(ready("AllBrokersReady", count));
 }
 
 // Kubernetes often knows no reason. Brokers that were ready before wait for each other, or their node is lost.

@@ -40,10 +40,8 @@ int32_t most_replicas(const ClusterObserved& observed, int32_t brokers) {
 }  // namespace
 
 RackSizes rack_sizes(const KafkaFacts& kafka, int32_t brokers) {
-  const bool lacks_rack =
-      std::any_of(kafka.brokers.begin(), kafka.brokers.end(),
-                  [&](const metadata::BrokerReport& one) { return one.id.value() < brokers && one.rack.empty(); });
-  return lacks_rack ? RackSizes() : known_sizes(kafka, brokers);
+  const auto lacks_rack = [&](const auto& broker) { return broker.id.value() < brokers && broker.rack.empty(); };
+  return std::ranges::any_of(kafka.brokers, lacks_rack) ? RackSizes() : known_sizes(kafka, brokers);
 }
 
 bool fills_every_rack(const KafkaFacts& kafka, const RackSizes& racks) {

@@ -12,22 +12,18 @@
 namespace millrace::plan {
 
 int32_t own_topic_replicas(const api::KafkaCluster& cluster, std::string_view topic) {
-  int32_t result = desired::replicas_by_default(cluster.replicas);
+  const int32_t usual = desired::replicas_by_default(cluster.replicas);
   const bool is_like_offsets = topic != kTransactionsTopic;
   const auto set = cluster.config.find(is_like_offsets ? "offsets.topic.replication.factor"
                                                        : "transaction.state.log.replication.factor");
-  if (set != cluster.config.end()) {
-    result = leading_number<int32_t>(set->second).value_or(result);
-  }
-  return result;
+  return set == cluster.config.end() ? usual : leading_number<int32_t>(set->second).value_or(usual);
 }
 
 void plan_own_topics(const api::KafkaCluster& cluster, const api::KafkaCluster& now, const ClusterObserved& observed,
                      Plan& plan) {
   if (is_restoring_topics(observed.kafka)) return;
   // The topics keep their replicas unless the cluster may shrink.
-  const bool is_refused =
-      std::ranges::any_of(plan.conditions, [](const Condition& one) { return one.reason == kCannotScaleDown; });
+  const bool is_refused = std::ranges::count(plan.conditions, kCannotScaleDown, &Condition::reason) > 0;
   const bool may_shrink = observed.widest && !is_refused;
   if (cluster.replicas < now.replicas && !may_shrink) return;
   for (const auto& [name, facts] :

@@ -21,13 +21,8 @@ std::string directory_text(const metadata::BrokerReport& broker) {
   return broker.directory_id.is_zero() ? std::string() : broker.directory_id.to_string();
 }
 
-bool has_voter(const std::vector<int32_t>& ids, int32_t id) {
-  return std::find(ids.begin(), ids.end(), id) != ids.end();
-}
-
 const QuorumMemberFacts* find(const std::vector<QuorumMemberFacts>& members, int32_t id) {
-  const auto found =
-      std::find_if(members.begin(), members.end(), [&](const QuorumMemberFacts& one) { return one.id == id; });
+  const auto found = std::ranges::find(members, id, &QuorumMemberFacts::id);
   return found == members.end() ? nullptr : &*found;
 }
 
@@ -62,10 +57,9 @@ void remove_voter(int32_t id, const ClusterObserved& observed, Plan& plan) {
 // Leaving brokers keep their vote until all replicas have moved, because until then they may still stay.
 bool may_lose_vote(int32_t id, int32_t wanted, const ClusterObserved& observed) {
   if (id < wanted) return true;
-  for (const metadata::BrokerReport& broker : observed.kafka.brokers) {
-    if (broker.id.value() >= id && (!broker.decommission || broker.decommission->partitions_left > 0)) return false;
-  }
-  return true;
+  return std::ranges::all_of(observed.kafka.brokers, [&](const metadata::BrokerReport& broker) {
+    return broker.id.value() < id || (broker.decommission && broker.decommission->partitions_left <= 0);
+  });
 }
 
 // Whether three voters survive the failure of any rack, and five might not. A new broker gets its rack after it has
@@ -105,7 +99,7 @@ void plan_quorum(int32_t wanted, const ClusterObserved& observed, Plan& plan) {
   const int32_t count = desired::voters_of(wanted);
   std::vector<int32_t> missing;
   for (int32_t id = 0; id < count; ++id) {
-    if (!has_voter(voters, id)) missing.push_back(id);
+    if (std::ranges::count(voters, id) == 0) missing.push_back(id);
   }
   if (voters.size() == 3 && missing == std::vector{3, 4} && are_three_voters_safer(observed.kafka, plan)) return;
   std::vector<int32_t> able;
@@ -128,12 +122,11 @@ std::optional<Condition> missing_voters(const api::KafkaCluster& now, const Clus
   // Asks for all brokers instead of the voters only, because each may have partitions without another replica.
   const std::string brokers =
       std::to_string(std::max(observed.kept.brokers, *std::max_element(voters.begin(), voters.end()) + 1));
-  return Condition{std::string(kReady), ConditionStatus::no, "MissingVoters",
-                   "the volumes belong to an earlier cluster, whose metadata quorum needs " + std::to_string(needed) +
-                       " of " + std::to_string(voters.size()) + " voters, but the cluster has only " +
-                       std::to_string(there) + ": set spec.replicas to " + brokers +
-                       ". When the cluster is ready, you can lower it again",
-                   true};
+  return stalled("MissingVoters", "the volumes belong to an earlier cluster, whose metadata quorum needs " +
+                                      std::to_string(needed) + " of " + std::to_string(voters.size()) +
+                                      " voters, but the cluster has only " + std::to_string(there) +
+                                      ": set spec.replicas to " + brokers +
+                                      ". When the cluster is ready, you can lower it again");
 }
 
 }  // namespace millrace::plan

@@ -32,11 +32,9 @@ bool needs_room(const PodFacts* pod, const std::string& wanted_hash, int64_t now
 // The ConfigMap remembers the result, because the pods that have led to it are then gone.
 std::optional<int32_t> replicas_while_room_is_needed(const api::KafkaCluster& now, const std::string& wanted_hash,
                                                      const ClusterObserved& observed) {
-  int32_t kept = now.replicas;
-  const kube::Object* const map =
-      find_owned(observed, {"ConfigMap", now.name_space, desired::config_map_name(now.name)});
+  const kube::Object* const map = find_config_map(now, observed);
   const std::string held = map == nullptr ? "" : map->annotation(desired::kHeldAt);
-  kept = leading_number<int32_t>(held).value_or(kept);
+  int32_t kept = leading_number<int32_t>(held).value_or(now.replicas);
   if (held.empty()) {
     // The StatefulSet may still lack the last pods.
     const auto is_spare = [&](int32_t id) {
@@ -82,10 +80,7 @@ bool hold_back_pending(api::KafkaCluster& now, const ClusterObserved& observed, 
   now.replicas = *kept;
   wanted = wanted_objects(now, observed, defaults);
   for (kube::Object& object : wanted) {
-    if (object.kind() != "ConfigMap") continue;
-    Json map = object.json();
-    map["metadata"]["annotations"][std::string(desired::kHeldAt)] = std::to_string(now.replicas);
-    object = kube::Object(std::move(map));
+    if (object.kind() == "ConfigMap") object = annotated(object, desired::kHeldAt, std::to_string(now.replicas));
   }
   return true;
 }
@@ -96,7 +91,7 @@ void tell_of_held_back(const api::KafkaCluster& now, Plan& plan) {
                             ". New brokers wait until the others have restarted, so that they do not take their nodes";
   plan.blocked_by.push_back({"NoRoom", pod, words});
   if (Condition& ready = plan.conditions.front(); ready.status == ConditionStatus::yes) {
-    ready = {std::string(kReady), ConditionStatus::no, "BrokersNotReady", words};
+    ready = waiting("BrokersNotReady", words);
   }
 }
 

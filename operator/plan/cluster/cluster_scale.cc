@@ -21,8 +21,6 @@ namespace millrace::plan {
 
 namespace {
 
-bool has_disruptive(const Plan& plan) { return std::any_of(plan.steps.begin(), plan.steps.end(), is_disruptive); }
-
 std::string refusal_of(const api::KafkaCluster& cluster, const WidestTopic& topic) {
   return "spec.replicas is " + std::to_string(cluster.replicas) + ", but topic " + topic.name + " has " +
          std::to_string(topic.replicas) +
@@ -205,8 +203,7 @@ class Leaving {
       const std::string cause = what_holds_up(*broker, observed_.kafka);
       return block("Decommission", id, progress_of(id, *broker->decommission) + (cause.empty() ? "" : ". " + cause));
     }
-    const std::vector<int32_t>& voters = observed_.kafka.voters;
-    if (std::find(voters.begin(), voters.end(), id) != voters.end()) {
+    if (std::ranges::count(observed_.kafka.voters, id) > 0) {
       return block("Quorum", id, name_of(BrokerId{id}) + " leaves when it is no longer a voter of the metadata quorum");
     }
     if (id < now_.replicas) return take_pod(id, broker);
@@ -233,7 +230,8 @@ class Leaving {
   }
 
   void take_pod(int32_t id, const metadata::BrokerReport* broker) {
-    if (plan_.ask || has_disruptive(plan_) || (!plan_.blocked_by.empty() && !is_leaving_broker_down())) return;
+    const bool is_busy = plan_.ask || std::ranges::any_of(plan_.steps, is_disruptive);
+    if (is_busy || (!plan_.blocked_by.empty() && !is_leaving_broker_down())) return;
     const PodFacts* const own = observed_.find_pod(id);
     // Any other broker takes nothing away, so it need not wait for a pod that may be stuck on a lost node.
     const bool serves = own != nullptr && own->is_ready && broker != nullptr;
@@ -298,7 +296,7 @@ std::optional<int32_t> brokers_wanted(const api::KafkaCluster& cluster, const ap
   }
   const auto refuse = [&](const std::string& message) {
     plan.blocked_by.push_back({"ScaleDown", about, message});
-    plan.conditions.push_back({std::string(kReady), ConditionStatus::no, std::string(kCannotScaleDown), message, true});
+    plan.conditions.push_back(stalled(std::string(kCannotScaleDown), message));
     return now.replicas;
   };
   if (cluster.storage.type == api::StorageType::ephemeral && cluster.replicas == 1) {
@@ -319,7 +317,9 @@ std::optional<int32_t> brokers_wanted(const api::KafkaCluster& cluster, const ap
   return refuse(refusal_of(cluster, widest));
 }
 
-bool may_shrink_to(const api::KafkaCluster& smaller, const ClusterObserved& observed) {
+bool may_shrink_to(int32_t brokers, const api::KafkaCluster& cluster, const ClusterObserved& observed) {
+  api::KafkaCluster smaller = cluster;
+  smaller.replicas = brokers;
   const std::string_view own = own_topic_in_the_way(smaller, observed);
   return lack_of_room(smaller, observed).empty() &&
          (own.empty() || own_topic_replicas(smaller, own) <= smaller.replicas);

@@ -13,7 +13,7 @@ namespace millrace::plan {
 std::optional<int32_t> brokers_wanted(const api::KafkaCluster& cluster, const api::KafkaCluster& now,
                                       const ClusterObserved& observed, Plan& plan);
 // Whether that number of brokers has room for all data, and for the replicas of the brokers' own topics.
-bool may_shrink_to(const api::KafkaCluster& smaller, const ClusterObserved& observed);
+bool may_shrink_to(int32_t brokers, const api::KafkaCluster& cluster, const ClusterObserved& observed);
 // Brokers numbered `wanted` and higher hand off their replicas. The highest-numbered one leaves when it has none left.
 // Brokers below `wanted` that were leaving stay.
 void plan_scale(int32_t wanted, const api::KafkaCluster& now, const ClusterObserved& observed,

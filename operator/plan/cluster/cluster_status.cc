@@ -2,6 +2,7 @@
 #include <nlohmann/json.hpp>
 
 #include "broker/base/host_port.h"
+#include "broker/base/strings.h"
 #include "operator/api/kafka_cluster_status.h"
 #include "operator/desired/console.h"
 #include "operator/desired/external.h"
@@ -28,10 +29,7 @@ std::vector<api::BrokerStatus> brokers(const api::KafkaCluster& cluster, const C
   std::vector<api::BrokerStatus> result;
   for (const PodFacts& pod : observed.pods) {
     api::BrokerStatus row{.id = pod.ordinal, .pod = pod.name, .ready = pod.is_ready};
-    const auto known =
-        std::find_if(observed.kafka.brokers.begin(), observed.kafka.brokers.end(),
-                     [&](const metadata::BrokerReport& broker) { return broker.id.value() == pod.ordinal; });
-    if (known != observed.kafka.brokers.end()) {
+    if (const metadata::BrokerReport* const known = observed.kafka.find(pod.ordinal)) {
       row.leaders = known->counts.leaders;
       row.partitions = known->counts.replicas;
       if (!known->rack.empty()) row.rack = known->rack;
@@ -90,13 +88,10 @@ std::string bootstrap_of(const api::KafkaCluster& cluster, const api::ListenerSp
 Json cluster_status(const api::KafkaCluster& cluster, const ClusterObserved& observed, const Plan& plan,
                     const desired::Defaults& defaults) {
   api::KafkaClusterStatus status{.replicas = static_cast<int32_t>(observed.pods.size()), .version = defaults.version};
-  status.ready_replicas =
-      static_cast<int32_t>(std::count_if(observed.pods.begin(), observed.pods.end(),
-                                         [](const PodFacts& pod) { return pod.is_ready && !pod.is_deleting; }));
+  status.ready_replicas = ready_count(observed.pods);
   status.brokers_ready = std::to_string(status.ready_replicas) + "/" + std::to_string(cluster.replicas);
-  for (const auto& [name, value] : desired::selector(cluster.name)) {
-    status.selector.append(status.selector.empty() ? "" : ",").append(name).append("=").append(value);
-  }
+  status.selector =
+      join(desired::selector(cluster.name), ",", [](const auto& label) { return label.first + "=" + label.second; });
   const std::string id =
       observed.kafka.cluster_id.empty() ? cluster.object.text_at({"status", "clusterId"}) : observed.kafka.cluster_id;
   if (!id.empty()) status.cluster_id = id;

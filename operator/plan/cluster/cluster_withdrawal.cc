@@ -67,9 +67,8 @@ bool is_overdue(int32_t id, const Advice& before, const api::KafkaCluster& clust
 
 // Brokers with higher ids have to leave too, and some of them may have started.
 std::string why_they_must_stay(int32_t first, const api::KafkaCluster& cluster, const ClusterObserved& observed) {
-  api::KafkaCluster smaller = cluster;
-  smaller.replicas = first;
-  if (!may_shrink_to(smaller, observed)) return "the others would lack disk space or replicas for their own topics";
+  if (!may_shrink_to(first, cluster, observed))
+    return "the others would lack disk space or replicas for their own topics";
   return why_less_safe(observed, cluster.replicas, first);
 }
 

@@ -33,49 +33,38 @@ const Json& parts_used_locally() {
   return parts;
 }
 
-class PartsWithoutEffect {
- public:
-  explicit PartsWithoutEffect(std::vector<std::string>& found) : found_(found) {}
+bool has_local_form(const std::string& name, const Json& value) {
+  if (name == "fieldPath" && value.is_string()) {
+    const auto path = value.get<std::string>();
+    return path == "metadata.name" || path == "metadata.namespace" || path.starts_with("metadata.labels['");
+  }
+  // Pods get other port numbers than they ask for. A number may therefore belong to another process.
+  return name != "port" || value.is_string();
+}
 
-  void walk(const Json& given, const Json& used, const std::string& at) {
-    if (used.is_boolean()) return;
-    if (given.is_array()) return walk_list(given, used, at);
-    if (!given.is_object()) return;
-    for (const auto& [name, value] : given.items()) {
-      const std::string below = std::string(at).append(".").append(name);
-      if (!used.contains(name) || !has_local_form(name, value)) {
-        found_.push_back(below);
-      } else {
-        walk(value, used[name], below);
-      }
+// Adds the parts of `given`, which has the path `at`, that are not among the `used` ones.
+void add_unused_parts(const Json& given, const Json& used, const std::string& at, std::vector<std::string>& found) {
+  if (used.is_boolean()) return;
+  for (size_t i = 0; given.is_array() && i < given.size(); ++i) {
+    const bool is_named = given[i].contains("name") && given[i]["name"].is_string();
+    const std::string name = is_named ? given[i]["name"].get<std::string>() : "";
+    const std::string below = at + "[" + (name.empty() ? std::to_string(i) : name) + "]";
+    if (at.ends_with(".containers") && name != desired::kContainer) {  // a pod has one process
+      found.push_back(below);
+    } else {
+      add_unused_parts(given[i], used["[]"], below, found);
     }
   }
-
- private:
-  void walk_list(const Json& given, const Json& used, const std::string& at) {
-    for (size_t i = 0; i < given.size(); ++i) {
-      const bool is_named = given[i].contains("name") && given[i]["name"].is_string();
-      const std::string name = is_named ? given[i]["name"].get<std::string>() : "";
-      const std::string below = at + "[" + (name.empty() ? std::to_string(i) : name) + "]";
-      if (at.ends_with(".containers") && name != desired::kContainer) {  // a pod has one process
-        found_.push_back(below);
-      } else {
-        walk(given[i], used["[]"], below);
-      }
+  if (!given.is_object()) return;
+  for (const auto& [name, value] : given.items()) {
+    const std::string below = std::string(at).append(".").append(name);
+    if (used.contains(name) && has_local_form(name, value)) {
+      add_unused_parts(value, used[name], below, found);
+    } else {
+      found.push_back(below);
     }
   }
-
-  static bool has_local_form(const std::string& name, const Json& value) {
-    if (name == "fieldPath" && value.is_string()) {
-      const auto path = value.get<std::string>();
-      return path == "metadata.name" || path == "metadata.namespace" || path.starts_with("metadata.labels['");
-    }
-    // Pods get other port numbers than they ask for. A number may therefore belong to another process.
-    return name != "port" || value.is_string();
-  }
-
-  std::vector<std::string>& found_;
-};
+}
 
 void add_storage(const api::KafkaCluster& cluster, std::vector<std::string>& found) {
   const bool has_claims = cluster.storage.type == api::StorageType::persistent_claim;
@@ -118,7 +107,7 @@ std::vector<std::string> ignored_locally(const api::KafkaCluster& cluster) {
     if (cluster.object.has({"spec", companion})) found.push_back(std::string("spec.") + companion);
   }
   const api::Template& given = cluster.merged_over;
-  if (given.pod) PartsWithoutEffect(found).walk(given.pod->json(), parts_used_locally(), "spec.template.pod");
+  if (given.pod) add_unused_parts(given.pod->json(), parts_used_locally(), "spec.template.pod", found);
   if (given.service && !given.service->json().empty()) found.emplace_back("spec.template.service");
   return found;
 }

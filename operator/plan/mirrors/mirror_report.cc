@@ -59,24 +59,19 @@ void add_mirror_facts(const MirrorReport& mirror, api::KafkaMirrorStatus& status
 }
 
 Condition mirror_readiness(const MirrorReport& mirror, bool is_paused) {
-  const std::string ready(kReady);
-  if (is_paused) return {ready, ConditionStatus::yes, "Paused", ""};
+  if (is_paused) return ready("Paused");
   if (mirror.state == state::kPaused) {
-    return {ready, ConditionStatus::no, "PausedByCommand",
-            "the mirror was paused outside the operator. To continue, run: millrace mirror resume " + mirror.name,
-            true};
+    return stalled(
+        "PausedByCommand",
+        "the mirror was paused outside the operator. To continue, run: millrace mirror resume " + mirror.name);
   }
-  if (mirror.state == state::kUnreachable) {
-    return {ready, ConditionStatus::no, "SourceUnreachable", mirror_message(mirror.problems)};
-  }
+  if (mirror.state == state::kUnreachable) return waiting("SourceUnreachable", mirror_message(mirror.problems));
   if (mirror.state == state::kHalted) {
     const std::vector<std::string> halts = problems_of_topics(mirror, state::kHalted);
-    return {ready, ConditionStatus::no, "Halted", mirror_message(halts.empty() ? mirror.problems : halts), true};
+    return stalled("Halted", mirror_message(halts.empty() ? mirror.problems : halts));
   }
-  if (is_starting(mirror)) {
-    return {ready, ConditionStatus::no, "Starting", "the brokers have not listed the topics of the source yet"};
-  }
-  return {ready, ConditionStatus::yes, mirror.state, ""};
+  if (is_starting(mirror)) return waiting("Starting", "the brokers have not listed the topics of the source yet");
+  return ready(mirror.state);
 }
 
 std::optional<Condition> mirror_warning(const MirrorReport& mirror) {

@@ -17,29 +17,17 @@ namespace {
 
 using kube::Json;
 
+// desired::objects_of() makes exactly one ConfigMap.
 template <class Objects>
-auto* config_map_in(Objects& objects, const api::KafkaCluster& cluster) {
-  const auto found = std::find_if(objects.begin(), objects.end(), [&](const kube::Object& one) {
-    return one.kind() == "ConfigMap" && one.name() == desired::config_map_name(cluster.name);
-  });
+auto* config_map_in(Objects& objects) {
+  const auto found = std::ranges::find(objects, "ConfigMap", &kube::Object::kind);
   return found == objects.end() ? nullptr : &*found;
 }
 
 // The object that has the annotations kMadeAs and kRollout: the ConfigMap, or after its deletion the StatefulSet.
 const kube::Object* memory_in(const ClusterObserved& observed, const api::KafkaCluster& cluster) {
-  if (const kube::Object* const map = config_map_in(observed.owned, cluster)) return map;
-  return find_owned(observed, {"StatefulSet", cluster.name_space, desired::stateful_set_name(cluster.name)});
-}
-
-kube::Object annotated(const kube::Object& object, std::string_view name, const std::string& value) {
-  Json changed = object.json();
-  changed["metadata"]["annotations"][std::string(name)] = value;
-  return kube::Object(std::move(changed));
-}
-
-template <class Test>
-bool any_pod(const ClusterObserved& observed, Test test) {
-  return std::any_of(observed.pods.begin(), observed.pods.end(), test);
+  const kube::Object* const map = find_config_map(cluster, observed);
+  return map != nullptr ? map : find_stateful_set(cluster, observed);
 }
 
 bool differ_in(const Revision& a, const Revision& b, std::initializer_list<const char*> names) {
@@ -59,7 +47,7 @@ bool works(const Revision& revision, const ClusterObserved& observed) {
     return pod.template_hash == hash && pod.restarts > 1 && pod.crash && observed.now_ms - pod.crash->at_ms < kRecentMs;
   });
   return 2 * static_cast<size_t>(crashing) < observed.pods.size() &&
-         any_pod(observed, [&](const PodFacts& pod) { return is_ready_with(pod, hash); });
+         std::ranges::any_of(observed.pods, [&](const PodFacts& pod) { return is_ready_with(pod, hash); });
 }
 
 // The ordinal after the last broker that has joined the cluster, or may have.
@@ -76,7 +64,8 @@ int32_t first_new_broker(const ClusterObserved& observed) {
 // has changed, or they recover from a loss, which must neither wait nor be undone.
 std::optional<RolloutRecord> begin(const Revision& next, const std::optional<Revision>& present,
                                    const std::optional<RolloutRecord>& last, const ClusterObserved& observed) {
-  if (!any_pod(observed, [&](const PodFacts& pod) { return pod.template_hash != next.hash(); })) return std::nullopt;
+  if (!std::ranges::any_of(observed.pods, [&](const PodFacts& pod) { return pod.template_hash != next.hash(); }))
+    return std::nullopt;
   if (present && differ_in(*present, next, {"clusterId", "log", "restore"})) return std::nullopt;
   RolloutRecord record;
   record.started_ms = observed.now_ms;
@@ -120,7 +109,7 @@ void note_levels(const Revision& revision, const ClusterObserved& observed, Roll
   if (!observed.feature_level || !record.previous || record.previous->image() == revision.image()) return;
   record.level = *observed.feature_level;
   const std::string hash = record.previous->hash();
-  if (any_pod(observed, [&](const PodFacts& pod) { return is_ready_with(pod, hash); })) {
+  if (std::ranges::any_of(observed.pods, [&](const PodFacts& pod) { return is_ready_with(pod, hash); })) {
     record.previous_level = std::max(record.previous_level, record.level);
   }
 }
@@ -132,11 +121,11 @@ void note_progress(const api::KafkaCluster& now, const ClusterObserved& observed
   for (const PodFacts& pod : observed.pods) {
     if (record.is_under_way() && is_ready_with(pod, record.revision)) record.served.insert(pod.ordinal);
   }
-  record.has_served = record.has_served || any_pod(observed, serves);
+  record.has_served = record.has_served || std::ranges::any_of(observed.pods, serves);
   if (record.phase == RolloutPhase::canary) {
     // Readiness that was lost and has returned between two observations shows in its time.
     const auto still_serves = [&](const PodFacts& pod) { return serves(pod) && pod.since_ms <= record.serving_ms; };
-    if (!any_pod(observed, still_serves)) record.serving_ms = -1;
+    if (!std::ranges::any_of(observed.pods, still_serves)) record.serving_ms = -1;
     if (const PodFacts* const canary = record.serving_ms < 0 ? canary_of(record, now, observed) : nullptr) {
       record.serving_ms = std::max(observed.now_ms, canary->since_ms);  // the node's clock may be ahead
     }
@@ -204,7 +193,7 @@ void advance(const Revision& revision, const api::KafkaCluster& now, const Clust
   }
   note_progress(now, observed, record);
   const auto has_crashed = [&](const PodFacts& pod) { return has_crashed_with_change(pod, record); };
-  if (is_watched(record, observed.now_ms) && any_pod(observed, has_crashed)) record.has_crashed = true;
+  if (is_watched(record, observed.now_ms) && std::ranges::any_of(observed.pods, has_crashed)) record.has_crashed = true;
 }
 
 // `previous` for the present number of brokers and source of the data, with the image of `imaged`.
@@ -215,7 +204,7 @@ std::optional<Revision> made_again(const Revision& previous, const Revision& ima
   if (!then) return std::nullopt;
   if (imaged.made.has({"knowsData"})) defaults.image = imaged.image();  // that of the operator that made it
   const std::vector<kube::Object> objects = desired::objects_of(*then, defaults, id, present);
-  const std::optional<Revision> made = Revision::of(config_map_in(objects, now));
+  const std::optional<Revision> made = Revision::of(config_map_in(objects));
   return made && made->image() == imaged.image() ? made : std::nullopt;
 }
 
@@ -237,8 +226,8 @@ void roll_back_for_recovery(const Revision& changed, const ClusterObserved& obse
 
 bool has_recovered(const Revision& revision, const api::KafkaCluster& now, const ClusterObserved& observed) {
   const std::string hash = revision.hash();
-  const auto ready = std::count_if(observed.pods.begin(), observed.pods.end(),
-                                   [&](const PodFacts& pod) { return is_ready_with(pod, hash); });
+  const auto ready =
+      std::ranges::count_if(observed.pods, [&](const PodFacts& pod) { return is_ready_with(pod, hash); });
   return ready >= now.replicas && observed.kafka.is_certain() && !unavailable_for_restore(observed.kafka);
 }
 
@@ -248,7 +237,7 @@ bool is_withdrawn(const RolloutRecord& record, const api::KafkaCluster& now, con
   if (record.previous->image() != defaults.image || !has_recovered(*record.previous, now, observed)) return false;
   present.config_map = nullptr;
   const std::vector<kube::Object> objects = desired::objects_of(now, defaults, id, present);
-  const std::optional<Revision> fresh = Revision::of(config_map_in(objects, now));
+  const std::optional<Revision> fresh = Revision::of(config_map_in(objects));
   return fresh && fresh->hash() != record.revision && is_same_but_for_restart(*record.previous, *fresh);
 }
 
@@ -270,7 +259,7 @@ std::vector<kube::Object> next_objects(const api::KafkaCluster& now, const Clust
     interrupted = std::exchange(record, std::nullopt);
   }
   std::vector<kube::Object> objects = desired::objects_of(now, defaults, id, present);
-  const std::optional<Revision> next = Revision::of(config_map_in(objects, now));
+  const std::optional<Revision> next = Revision::of(config_map_in(objects));
   if (!next || !present.has_served) return objects;
   const std::optional<Revision> before = Revision::of(present.config_map);
   const bool is_renewed = record && record->is_rolled_back() && before->from() != next->from();
@@ -319,7 +308,7 @@ std::vector<kube::Object> next_objects(const api::KafkaCluster& now, const Clust
     returned.config_map = &map;
     objects = desired::objects_of(now, defaults, id, returned);
   }
-  kube::Object& map = *config_map_in(objects, now);
+  kube::Object& map = *config_map_in(objects);
   map = annotated(map, desired::kRollout, record->to_text());
   return objects;
 }
@@ -343,7 +332,7 @@ bool adds_brokers(const RolloutRecord& record, const api::KafkaCluster& now, con
 void give_new_brokers_previous(const RolloutRecord& record, const api::KafkaCluster& now,
                                const ClusterObserved& observed, const desired::Defaults& defaults,
                                const desired::Present& present, std::vector<kube::Object>& objects) {
-  kube::Object& map = *config_map_in(objects, now);
+  kube::Object& map = *config_map_in(objects);
   const Revision changed = *Revision::of(&map);
   if (is_same_but_for_restart(*record.previous, changed)) return;
   const Revision& imaged = why_image_stays(record, changed).empty() ? *record.previous : changed;
@@ -373,7 +362,8 @@ bool is_held_back(const PodFacts& pod, const RolloutRecord& record, const Cluste
     return startup_failure(pod, pod.since_ms, observed.now_ms, /*is_local=*/false).empty();
   // It may only lack the quorum that the updated brokers have left.
   const auto is_down = [&](const PodFacts& other) { return other.template_hash == record.revision && !other.is_ready; };
-  return record.healthy.contains(pod.ordinal) && pod.obstacle == Obstacle::not_ready && any_pod(observed, is_down);
+  return record.healthy.contains(pod.ordinal) && pod.obstacle == Obstacle::not_ready &&
+         std::ranges::any_of(observed.pods, is_down);
 }
 
 // Adds the configuration files of other revisions than the present one, for as long as pods can read them.
@@ -394,7 +384,7 @@ void keep_config_files(const api::KafkaCluster& now, const ClusterObserved& obse
   if (!set.has({"spec", "template", "metadata", "annotations", desired::kConfigPrefix})) hashes.erase("");
   std::erase_if(hashes, [&](const auto& one) { return one.second == wanted; });
   if (hashes.empty()) return;
-  Json map = config_map_in(objects, now)->json();
+  Json map = config_map_in(objects)->json();
   for (const auto& [prefix, hash] : hashes) {
     if (previous && previous->hash() == hash) {
       desired::set_config_files(previous->made, prefix, now, defaults, present, map["data"]);
@@ -406,7 +396,7 @@ void keep_config_files(const api::KafkaCluster& now, const ClusterObserved& obse
         map["data"][key] = present.config_map->text_at({"data", key});
     }
   }
-  *config_map_in(objects, now) = kube::Object(std::move(map));
+  *config_map_in(objects) = kube::Object(std::move(map));
 }
 
 }  // namespace
@@ -416,22 +406,20 @@ std::vector<kube::Object> objects_with_rollout(const api::KafkaCluster& now, con
   desired::Present remembered = present;
   remembered.config_map = memory_in(observed, now);
   std::vector<kube::Object> objects = next_objects(now, observed, defaults, remembered);
-  const std::optional<RolloutRecord> record = RolloutRecord::of(config_map_in(objects, now));
+  const std::optional<RolloutRecord> record = RolloutRecord::of(config_map_in(objects));
   keep_config_files(now, observed, defaults, present, record ? record->previous : std::nullopt, objects);
   if (record && adds_brokers(*record, now, observed, present))
     give_new_brokers_previous(*record, now, observed, defaults, remembered, objects);
   // The StatefulSet of an earlier release gets its copy with the first rollout. A copy is never left outdated.
-  const kube::Object& map = *config_map_in(objects, now);
+  const kube::Object& map = *config_map_in(objects);
   const auto has = [](const kube::Object* object, std::string_view name) {
     return object != nullptr && object->has({"metadata", "annotations", name});
   };
   if (present.set != nullptr && !has(present.set, desired::kMadeAs) && !has(&map, desired::kRollout)) return objects;
-  Json set = objects.back().json();
   for (const std::string_view name : {desired::kMadeAs, desired::kRollout, desired::kRestart}) {
     if (has(&map, name) || has(present.set, name))
-      set["metadata"]["annotations"][std::string(name)] = map.annotation(name);
+      objects.back() = annotated(objects.back(), name, map.annotation(name));
   }
-  objects.back() = kube::Object(std::move(set));
   return objects;
 }
 
@@ -462,13 +450,13 @@ Rollout::Rollout(const api::KafkaCluster& now, const std::vector<kube::Object>& 
     : now_(now),
       observed_(observed),
       stored_(RolloutRecord::of(memory_in(observed, now))),
-      record_(RolloutRecord::of(config_map_in(wanted, now))) {
+      record_(RolloutRecord::of(config_map_in(wanted))) {
   if (!record_ || !(record_->is_under_way() || record_->is_paused())) return;
   adds_brokers_ = desired::template_hash_of(stateful_set_of(wanted)) != record_->revision;
   is_plain_restart_ =
-      record_->previous && is_same_but_for_restart(*record_->previous, *Revision::of(config_map_in(wanted, now)));
+      record_->previous && is_same_but_for_restart(*record_->previous, *Revision::of(config_map_in(wanted)));
   const auto waits = [&](const PodFacts& pod) { return adds_brokers_ || is_held_back(pod, *record_, observed); };
-  if (!any_pod(observed, waits)) return;
+  if (!std::ranges::any_of(observed.pods, waits)) return;
   seen_as_ = observed;
   for (PodFacts& pod : seen_as_->pods) pod.waits_for_window = waits(pod);
   // A restart for a volume would give the broker the change too.
@@ -555,7 +543,7 @@ void Rollout::tell(Plan& plan) const {
   // Tools that wait for Ready must not take the change for a success. A reason that needs the user more stays.
   if (Condition& ready = plan.conditions.front(); !ready.needs_user) {
     const bool is_returning = record_->is_rolled_back() && ready.status != ConditionStatus::yes;
-    if (!is_returning) ready = {std::string(kReady), ConditionStatus::no, reason, words, true};
+    if (!is_returning) ready = stalled(reason, words);
   }
   for (Condition& one : plan.conditions) {
     if (one.type == kProgressing && one.status == ConditionStatus::no) one.reason = reason;  // and not UpToDate

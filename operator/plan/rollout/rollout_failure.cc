@@ -13,6 +13,12 @@ constexpr int64_t kMinuteMs = 60'000;
 constexpr int64_t kWatchMs = 60 * kMinuteMs;
 constexpr int64_t kOwnCrashesMin = 2, kCrashesOfOnePodMin = 3;
 
+// Whether the pod has the new template and its broker was healthy without it, or is new while the rollout is under way.
+bool is_monitored(const PodFacts& pod, const RolloutRecord& record) {
+  return pod.template_hash == record.revision && !pod.is_held &&
+         (record.healthy.contains(pod.ordinal) || (record.is_new(pod.ordinal) && record.is_under_way()));
+}
+
 bool lacks_quorum(const ClusterObserved& observed) { return !observed.kafka.is_certain() && observed.pods.size() >= 3; }
 
 // No broker is ready while the others have no quorum.
@@ -49,8 +55,7 @@ std::optional<int32_t> missing_broker(const RolloutRecord& record, const Revisio
 
 void note_crashes(const ClusterObserved& observed, RolloutRecord& record) {
   std::erase_if(record.crashes, [&](const SeenCrash& crash) {
-    return std::none_of(observed.pods.begin(), observed.pods.end(),
-                        [&](const PodFacts& pod) { return pod.uid == crash.pod_uid; });
+    return std::ranges::count(observed.pods, crash.pod_uid, &PodFacts::uid) == 0;
   });
   for (const PodFacts& pod : observed.pods) {
     if (!has_crashed_with_change(pod, record)) continue;
@@ -64,17 +69,11 @@ void note_crashes(const ClusterObserved& observed, RolloutRecord& record) {
 }
 
 bool crashes_repeat(const PodFacts& pod, const RolloutRecord& record) {
-  const auto count = [&](auto test) { return std::count_if(record.crashes.begin(), record.crashes.end(), test); };
-  return (!pod.crash->is_from_outside && count([](const SeenCrash& one) { return one.is_own; }) >= kOwnCrashesMin) ||
-         count([&](const SeenCrash& one) { return one.pod_uid == pod.uid; }) >= kCrashesOfOnePodMin;
+  return (!pod.crash->is_from_outside && std::ranges::count_if(record.crashes, &SeenCrash::is_own) >= kOwnCrashesMin) ||
+         std::ranges::count(record.crashes, pod.uid, &SeenCrash::pod_uid) >= kCrashesOfOnePodMin;
 }
 
 }  // namespace
-
-bool is_monitored(const PodFacts& pod, const RolloutRecord& record) {
-  return pod.template_hash == record.revision && !pod.is_held &&
-         (record.healthy.contains(pod.ordinal) || (record.is_new(pod.ordinal) && record.is_under_way()));
-}
 
 bool has_crashed_with_change(const PodFacts& pod, const RolloutRecord& record) {
   return is_monitored(pod, record) && has_crashed_since(pod, record.started_ms) &&

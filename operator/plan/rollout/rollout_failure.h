@@ -9,9 +9,8 @@
 // Tells the faults that a change has caused from those that would have happened anyway.
 namespace millrace::plan {
 
-// Whether the pod has the new template and its broker was healthy without it, or is new while the rollout is under way.
-bool is_monitored(const PodFacts& pod, const RolloutRecord& record);
-// Whether such a pod has crashed since the rollout began. Of a new broker, only its own crashes count.
+// Whether an updated pod of a healthy or new broker has crashed since the rollout began. Of a new broker, only its own
+// crashes count.
 bool has_crashed_with_change(const PodFacts& pod, const RolloutRecord& record);
 // Whether crashes still count against the rollout.
 bool is_watched(const RolloutRecord& record, int64_t now_ms);

@@ -73,10 +73,9 @@ std::string Revision::hash() const {
 std::string Revision::image() const {
   if (!made.has({"template", "spec", "containers"})) return "";
   for (const Json& one : made.json()["template"]["spec"]["containers"]) {
-    const auto name = one.find("name");
-    const auto image = one.find("image");
-    if (name == one.end() || !name->is_string() || name->get_ref<const std::string&>() != desired::kContainer) continue;
-    return image != one.end() && image->is_string() ? image->get<std::string>() : "";
+    if (!one.is_object()) continue;
+    const kube::Object container(one);
+    if (container.text_at({"name"}) == desired::kContainer) return container.text_at({"image"});
   }
   return "";
 }

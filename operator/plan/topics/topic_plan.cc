@@ -23,8 +23,8 @@ Plan refused(std::string reason, std::string message) {
   return {.conditions = {stalled(std::move(reason), std::move(message))}, .check_again = kResync};
 }
 
-Plan waiting(std::string reason, std::string message, std::chrono::milliseconds check_again) {
-  return {.conditions = {plan::waiting(std::move(reason), std::move(message))}, .check_again = check_again};
+Plan delayed(std::string reason, std::string message, std::chrono::milliseconds check_again) {
+  return {.conditions = {waiting(std::move(reason), std::move(message))}, .check_again = check_again};
 }
 
 // Topics that Kafka creates for itself, also those that Millrace does not have yet.
@@ -57,26 +57,25 @@ std::string shape(int32_t partitions, std::optional<int32_t> replicas) {
 
 Plan plan_deletion(const api::KafkaTopic& topic, const TopicObserved& observed) {
   Plan plan{.check_again = kResync};
-  const auto retain = [&](std::string reason, const std::string& why) {
-    plan.notes.push_back({false, std::move(reason), "topic " + topic.topic + ": " + why});
+  const auto retain = [&](const std::string& why) {
+    plan.notes.push_back({false, "Retained", "topic " + topic.topic + ": kept, because " + why});
     return plan;
   };
-  if (topic.deletion_policy == api::DeletionPolicy::retain)
-    return retain("Retained", "kept, because deletionPolicy is Retain");
-  if (!observed.rival.empty())
-    return retain("Retained", "kept, because KafkaTopic " + observed.rival + " also describes it");
-  if (!observed.topic) return retain("Deleted", "already deleted");
-  if (is_foreign(topic, observed)) return retain("Retained", "kept, because it belongs to another namespace");
-  if (observed.mirror) return retain("Retained", "kept, because it belongs to mirror " + observed.mirror->name);
+  if (topic.deletion_policy == api::DeletionPolicy::retain) return retain("deletionPolicy is Retain");
+  if (!observed.rival.empty()) return retain("KafkaTopic " + observed.rival + " also describes it");
+  if (!observed.topic) {
+    plan.notes.push_back({false, "Deleted", "topic " + topic.topic + ": already deleted"});
+    return plan;
+  }
+  if (is_foreign(topic, observed)) return retain("it belongs to another namespace");
+  if (observed.mirror) return retain("it belongs to mirror " + observed.mirror->name);
   // Without a recorded id, a topic that matches the specification belongs to this object. The operator may have created
   // or adopted it just before the object was deleted.
   const bool is_unrecorded = !topic.object.has({"status", "topicId"}) && has_shape(topic, *observed.topic);
   const bool is_own = is_ours(topic, *observed.topic) || is_unrecorded;
-  if (!is_own || is_internal(topic.topic, observed))
-    return retain("Retained", "kept, because this KafkaTopic did not create it");
+  if (!is_own || is_internal(topic.topic, observed)) return retain("this KafkaTopic did not create it");
   if (is_protected(topic) && observed.topic->has_records) {
-    return retain("Retained",
-                  "kept, because it has records and annotation " + std::string(desired::kProtect) + " is true");
+    return retain("it has records and annotation " + std::string(desired::kProtect) + " is true");
   }
   plan.steps.push_back(DeleteTopic{topic.topic, observed.topic->id});
   plan.notes.push_back({false, "Deleted", "topic " + topic.topic + " was deleted with its KafkaTopic"});
@@ -102,17 +101,21 @@ std::optional<Plan> lacks_brokers(const api::KafkaTopic& topic, const TopicObser
   }
   const int32_t up = observed.places ? static_cast<int32_t>(observed.places->brokers.size()) : observed.ready_brokers;
   if (replicas <= up) return std::nullopt;
-  return waiting("WaitingForBrokers",
+  return delayed("WaitingForBrokers",
                  "the topic needs " + std::to_string(replicas) + " ready brokers for its replicas, and " +
                      std::to_string(up) + (up == 1 ? " is ready" : " are ready"),
                  kCheckSoon);
 }
 
-Condition ready(const TopicFacts& facts) {
-  if (facts.changing == 0) return {std::string(kReady), ConditionStatus::yes, "TopicReady", ""};
-  return {std::string(kReady), ConditionStatus::yes, "ReplicasChange",
-          std::to_string(facts.partitions - facts.changing) + " of " + std::to_string(facts.partitions) +
-              " partitions have the new number of replicas; the others are changing"};
+Condition readiness_of(const std::string& name, const TopicFacts& facts) {
+  const std::string of_all = " of " + std::to_string(facts.partitions) + " partitions ";
+  if (facts.leaderless > 0) {
+    return waiting("PartitionsWithoutLeader",
+                   std::to_string(facts.leaderless) + of_all + "of topic " + name + " have no leader");
+  }
+  if (facts.changing == 0) return ready("TopicReady");
+  return ready("ReplicasChange", std::to_string(facts.partitions - facts.changing) + of_all +
+                                     "have the new number of replicas; the others are changing");
 }
 
 Plan leave_to_mirror(const api::KafkaTopic& topic, const TopicObserved& observed, const TopicMirror& mirror) {
@@ -120,17 +123,15 @@ Plan leave_to_mirror(const api::KafkaTopic& topic, const TopicObserved& observed
   if (!observed.topic) {
     const std::string why = mirror.state.empty() ? " selects it and has not listed the topics of its source yet"
                                                  : " has it in state " + mirror.state;
-    return waiting("WaitingForMirror",
+    return delayed("WaitingForMirror",
                    "topic " + topic.topic + " is not created, because mirror " + mirror.name + why +
                        ". To create the topic here, exclude it from the mirror or pause the mirror",
                    kCheckCopy);
   }
   const bool is_source = mirror.state == protocol::mirror_state::kReadOnly;
-  Plan plan{.check_again = kCheckPromotion};
-  plan.conditions.push_back({std::string(kReady), ConditionStatus::yes, is_source ? "ReadOnly" : "Mirrored",
-                             "topic " + topic.topic + " is read-only and belongs to mirror " + mirror.name +
-                                 ". This KafkaTopic takes effect when the topic is writable"});
-  return plan;
+  const std::string words = "topic " + topic.topic + " is read-only and belongs to mirror " + mirror.name +
+                            ". This KafkaTopic takes effect when the topic is writable";
+  return {.conditions = {ready(is_source ? "ReadOnly" : "Mirrored", words)}, .check_again = kCheckPromotion};
 }
 
 Plan plan_changes(const api::KafkaTopic& topic, const TopicObserved& observed) {
@@ -167,7 +168,7 @@ Plan plan_changes(const api::KafkaTopic& topic, const TopicObserved& observed) {
           {true, "MadeAgain",
            "topic " + topic.topic + " was deleted outside the operator, which creates it again without records"});
     }
-    plan.conditions.push_back({std::string(kReady), ConditionStatus::no, "Creating", "the topic does not exist yet"});
+    plan.conditions.push_back(waiting("Creating", "the topic does not exist yet"));
     return plan;
   }
   const TopicFacts& facts = *observed.topic;
@@ -202,15 +203,9 @@ Plan plan_changes(const api::KafkaTopic& topic, const TopicObserved& observed) {
                               std::to_string(topic.partitions) + " partitions"});
   }
   plan_config(topic, facts, plan);
-  if (facts.leaderless > 0) {
-    plan.check_again = kCheckSoon;
-    plan.conditions.push_back({std::string(kReady), ConditionStatus::no, "PartitionsWithoutLeader",
-                               std::to_string(facts.leaderless) + " of " + std::to_string(facts.partitions) +
-                                   " partitions of topic " + topic.topic + " have no leader"});
-    return plan;
-  }
   if (facts.changing > 0) plan.check_again = kCheckMoves;
-  plan.conditions.push_back(ready(facts));
+  if (facts.leaderless > 0) plan.check_again = kCheckSoon;
+  plan.conditions.push_back(readiness_of(topic.topic, facts));
   return plan;
 }
 
@@ -249,7 +244,7 @@ bool may_manage(const std::string& name_space, const std::string& owner, const k
 Plan plan_topic(const api::KafkaTopic& topic, const TopicObserved& observed) {
   Plan plan = plan_changes(topic, observed);
   if (!observed.mirrors_trouble.empty() && !plan.steps.empty()) {
-    plan = waiting("WaitingForCluster",
+    plan = delayed("WaitingForCluster",
                    "KafkaCluster " + topic.cluster.name + " does not list its mirrors: " + observed.mirrors_trouble,
                    kCheckSoon);
   }

@@ -5,6 +5,7 @@
 
 #include "broker/tls/crypto.h"
 #include "operator/api/connect_prefixes.h"
+#include "operator/api/namespace_prefixes.h"
 #include "operator/desired/authorities.h"
 #include "operator/desired/keys.h"
 #include "operator/kube/text_hash.h"
@@ -78,16 +79,13 @@ admin::UserChange wanted_user(const api::KafkaUser& user, const desired::UserCre
 }
 
 std::string why_refused(const api::KafkaUser& user, const api::KafkaCluster& cluster) {
-  const auto has = [](const std::vector<std::string>& all, const std::string& one) {
-    return std::find(all.begin(), all.end(), one) != all.end();
-  };
   if (user.name_space == cluster.name_space) return {};
-  if (!has(cluster.user_namespaces, user.name_space) && !has(cluster.user_namespaces, "*")) {
+  if (!api::admits(cluster.user_namespaces, user.name_space)) {
     return "spec.userNamespaces of KafkaCluster " + cluster.name + " does not list namespace " + user.name_space;
   }
   const std::string why = api::why_name_is_refused(cluster.namespace_prefixes, user.name_space, user.username);
   if (!why.empty()) return "the user cannot have the name " + user.username + ": " + why;
-  if (!has(cluster.authorization.super_users, user.username)) return {};
+  if (std::ranges::count(cluster.authorization.super_users, user.username) == 0) return {};
   return user.username + " is a super user: its KafkaUser must be in namespace " + cluster.name_space;
 }
 

@@ -15,24 +15,16 @@ namespace {
 
 using kube::Json;
 
-struct Marks {
-  bool has_log = false;
-  bool is_empty_handed = false;
-  bool is_owned = false;
-  friend bool operator==(const Marks&, const Marks&) = default;
-};
-
-Marks marks_of(const ClaimFacts& claim) { return {claim.has_log, claim.is_empty_handed, claim.is_owned}; }
-
-MarkClaim marked(const api::KafkaCluster& cluster, const ClaimFacts& claim, const Marks& marks) {
+// The step that gives a claim the cluster id, the annotations and the owner that `claim` has.
+MarkClaim marked(const api::KafkaCluster& cluster, const ClaimFacts& claim) {
   Json metadata{{"name", claim.name},
                 {"namespace", cluster.name_space},
                 {"uid", claim.uid},  // excludes a later claim of this name
                 {"annotations", {{std::string(desired::kClusterIdAnnotation), claim.cluster_id}}}};
   Json& annotations = metadata["annotations"];
-  if (marks.has_log) annotations[std::string(desired::kHasLog)] = "exists";
-  if (marks.is_empty_handed) annotations[std::string(desired::kEmptyHanded)] = "true";
-  if (marks.is_owned) {
+  if (claim.has_log) annotations[std::string(desired::kHasLog)] = "exists";
+  if (claim.is_empty_handed) annotations[std::string(desired::kEmptyHanded)] = "true";
+  if (claim.is_owned) {
     metadata["ownerReferences"] = Json::array({{{"apiVersion", "millrace.dev/v1alpha1"},
                                                 {"kind", "KafkaCluster"},
                                                 {"name", cluster.name},
@@ -72,8 +64,7 @@ std::string claimed_id(const api::KafkaCluster& cluster, const ClusterObserved& 
 
 std::optional<LeftClaims> left_claims(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
   if (cluster.storage.type != api::StorageType::persistent_claim) return std::nullopt;
-  const kube::Object* const set =
-      find_owned(observed, {"StatefulSet", cluster.name_space, desired::stateful_set_name(cluster.name)});
+  const kube::Object* const set = find_stateful_set(cluster, observed);
   const int32_t present = set == nullptr ? 1 : static_cast<int32_t>(set->number_at({"spec", "replicas"}, 1));
   const std::string id = cluster_id_of(cluster, observed);
   // The claim of broker 0 is always in use. Claims with the same id belong to the cluster, even if it is wrong.
@@ -100,10 +91,10 @@ std::optional<LeftClaims> left_claims(const api::KafkaCluster& cluster, const Cl
 }
 
 void free_claims(const api::KafkaCluster& cluster, const ClusterObserved& observed, Plan& plan) {
-  for (const ClaimFacts& claim : observed.claims) {
+  for (ClaimFacts claim : observed.claims) {
     if (!claim.is_owned || cluster.storage.delete_claim) continue;
-    const Marks kept{.has_log = claim.has_log, .is_empty_handed = claim.is_empty_handed, .is_owned = false};
-    plan.steps.emplace_back(marked(cluster, claim, kept));
+    claim.is_owned = false;
+    plan.steps.emplace_back(marked(cluster, claim));
   }
 }
 
@@ -119,8 +110,9 @@ void plan_claims(const api::KafkaCluster& now, const ClusterObserved& observed, 
       warn_of_other_id(claim, id, observed, plan);
       continue;
     }
-    const Marks wanted{.has_log = is_known, .is_empty_handed = false, .is_owned = now.storage.delete_claim};
-    if (marks_of(claim) == wanted && claim.cluster_id == id) continue;
+    const bool is_owned = now.storage.delete_claim;
+    if (claim.cluster_id == id && claim.has_log == is_known && !claim.is_empty_handed && claim.is_owned == is_owned)
+      continue;
     if (says_other) {
       plan.notes.push_back({false, "ClaimMarked",
                             "claim " + claim.name + " is marked with cluster id " + id + " instead of " +
@@ -128,15 +120,19 @@ void plan_claims(const api::KafkaCluster& now, const ClusterObserved& observed, 
     }
     ClaimFacts ours = claim;
     ours.cluster_id = id;
-    plan.steps.emplace_back(marked(now, ours, wanted));
+    ours.has_log = is_known;
+    ours.is_empty_handed = false;
+    ours.is_owned = is_owned;
+    plan.steps.emplace_back(marked(now, ours));
   }
 }
 
 std::optional<MarkClaim> mark_empty_handed(const api::KafkaCluster& cluster, int32_t broker,
                                            const ClusterObserved& observed) {
-  for (const ClaimFacts& claim : observed.claims) {
+  for (ClaimFacts claim : observed.claims) {
     if (claim.ordinal != broker || claim.is_empty_handed || !cluster.storage.delete_claim) continue;
-    return marked(cluster, claim, {.has_log = claim.has_log, .is_empty_handed = true, .is_owned = claim.is_owned});
+    claim.is_empty_handed = true;
+    return marked(cluster, claim);
   }
   return std::nullopt;
 }
@@ -166,12 +162,11 @@ std::optional<Condition> missing_brokers(const api::KafkaCluster& now, const Clu
     is_alive = is_alive || !broker.fenced;
   }
   if (names.empty() || (kafka.leaderless == 0 && !is_alive)) return std::nullopt;
-  return Condition{std::string(kReady), ConditionStatus::no, "MissingBrokers",
-                   std::to_string(kafka.leaderless) + " of " + std::to_string(kafka.partitions) +
-                       " partitions have no leader. The cluster had more brokers before: data is on " + listed(names) +
-                       ". Set spec.replicas to " + std::to_string(highest + 1) +
-                       ". When the cluster is ready, you can lower it; data then moves before a broker leaves.",
-                   true};
+  return stalled("MissingBrokers",
+                 std::to_string(kafka.leaderless) + " of " + std::to_string(kafka.partitions) +
+                     " partitions have no leader. The cluster had more brokers before: data is on " + listed(names) +
+                     ". Set spec.replicas to " + std::to_string(highest + 1) +
+                     ". When the cluster is ready, you can lower it; data then moves before a broker leaves.");
 }
 
 }  // namespace millrace::plan

@@ -4,7 +4,6 @@
 #include <chrono>
 #include <cmath>
 #include <limits>
-#include <nlohmann/json.hpp>
 
 #include "broker/base/strong_id.h"
 #include "operator/api/quantity.h"
@@ -66,15 +65,13 @@ bool is_any_growing(const std::string& size, const ClusterObserved& observed) {
   });
 }
 
-// The time until the volumes may grow again. 0 if they may now.
-milliseconds pause_left(const Disks& disks, const ClusterObserved& observed) {
-  int64_t last = -1;
-  for (const ClaimFacts& claim : observed.claims) {
-    if (claim.grown_ms <= observed.now_ms) last = std::max(last, claim.grown_ms);  // the clock may have been set
-  }
-  if (last < 0) return milliseconds::zero();
+// Whether the last step is too recent for another one.
+bool is_pausing(const Disks& disks, const ClusterObserved& observed) {
   const milliseconds pause = disks.fullest_percent > kNearlyFullPercent ? kPauseIfNearlyFull : kPause;
-  return std::max(milliseconds::zero(), pause - milliseconds(observed.now_ms - last));
+  return std::ranges::any_of(observed.claims, [&](const ClaimFacts& claim) {
+    const int64_t age_ms = observed.now_ms - claim.grown_ms;
+    return claim.grown_ms >= 0 && age_ms >= 0 && age_ms < pause.count();  // the clock may have been set
+  });
 }
 
 // Providers may give larger volumes than the claims ask for. A step within that size would have no effect.
@@ -95,8 +92,7 @@ bool is_growing(const ClaimFacts& claim) {
 void warn_and_tell(const api::KafkaCluster& cluster, const std::string& reason, const std::string& message,
                    Plan& plan) {
   warn(reason, message, plan);
-  const kube::Json* const before = cluster.object.condition(kWarning);
-  const bool is_told = before != nullptr && before->value("message", "").find(message) != std::string::npos;
+  const bool is_told = in_status(cluster.object, kWarning, "message").find(message) != std::string::npos;
   if (!is_told) plan.notes.push_back({true, reason, message});
 }
 
@@ -108,9 +104,7 @@ std::string volume_size(const api::KafkaCluster& cluster, const ClusterObserved&
   const auto consider = [&](const std::string& size) {
     if (bytes(size) > bytes(largest) && bytes(size) <= bytes(cluster.storage.auto_grow->max_size)) largest = size;
   };
-  const kube::Object* const set =
-      find_owned(observed, {"StatefulSet", cluster.name_space, desired::stateful_set_name(cluster.name)});
-  if (set != nullptr) consider(size_in(*set));
+  if (const kube::Object* const set = find_stateful_set(cluster, observed)) consider(size_in(*set));
   const std::string id = cluster_id_of(cluster, observed);
   for (const ClaimFacts& claim : observed.claims) {
     if (claim.cluster_id == id) consider(claim.size);
@@ -140,7 +134,7 @@ std::string next_volume_size(const api::KafkaCluster& cluster, const ClusterObse
                   plan);
     return size;
   }
-  if (is_any_growing(size, observed) || pause_left(disks, observed) > milliseconds::zero()) return size;
+  if (is_any_growing(size, observed) || is_pausing(disks, observed)) return size;
   std::string next = one_step_from(size, wanted.max_size, observed);
   plan.notes.push_back({false, "VolumesGrow", why + ", so all volumes grow from " + size + " to " + next});
   return next;

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
+#include "broker/base/strings.h"
 #include "operator/desired/names.h"
 #include "operator/desired/quorum.h"
 #include "operator/desired/recovery.h"
@@ -14,11 +16,8 @@
 namespace millrace::plan {
 
 std::string remembered(const api::KafkaCluster& cluster, const ClusterObserved& observed, std::string_view name) {
-  const kube::Object* const map =
-      find_owned(observed, {"ConfigMap", cluster.name_space, desired::config_map_name(cluster.name)});
-  if (map != nullptr) return map->annotation(name);
-  const kube::Object* const set =
-      find_owned(observed, {"StatefulSet", cluster.name_space, desired::stateful_set_name(cluster.name)});
+  if (const kube::Object* const map = find_config_map(cluster, observed)) return map->annotation(name);
+  const kube::Object* const set = find_stateful_set(cluster, observed);
   if (set == nullptr) return "";
   const std::string own = set->annotation(name);
   return own.empty() ? set->text_at({"spec", "template", "metadata", "annotations", name}) : own;
@@ -38,10 +37,6 @@ std::string claims_of(const std::string& cluster, const std::vector<int32_t>& br
   std::vector<std::string> names;
   for (const int32_t id : brokers) names.push_back(desired::claim_name(cluster, id));
   return listed(names);
-}
-
-bool is_newer(const LogFacts& a, const LogFacts& b) {
-  return a.last_term != b.last_term ? a.last_term > b.last_term : a.last > b.last;
 }
 
 // Nothing is left that the newest point of the cluster's own backup could overwrite. Any other source may be a leftover
@@ -138,7 +133,7 @@ std::optional<LostVolumes> lost_volumes(const api::KafkaCluster& now, const Clus
   if (observed.kafka.is_certain() || logs.empty() || !has_log(now, observed)) return std::nullopt;
   LostVolumes lost;
   const LogFacts& newest =
-      *std::max_element(logs.begin(), logs.end(), [](const LogFacts& a, const LogFacts& b) { return is_newer(b, a); });
+      *std::ranges::max_element(logs, {}, [](const LogFacts& log) { return std::pair(log.last_term, log.last); });
   // Brokers that have set their logs aside for a lost broker have data, but cannot elect a controller.
   std::optional<int32_t> awaited = desired::log_source(remembered(now, observed, desired::kLogFrom));
   const bool is_awaited_lost = std::any_of(logs.begin(), logs.end(),
