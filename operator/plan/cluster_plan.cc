@@ -23,7 +23,6 @@
 #include "operator/plan/cluster/cluster_health.h"
 #include "operator/plan/cluster/cluster_live.h"
 #include "operator/plan/cluster/cluster_lost_node.h"
-#include "operator/plan/cluster/cluster_offsets.h"
 #include "operator/plan/cluster/cluster_quorum.h"
 #include "operator/plan/cluster/cluster_restart.h"
 #include "operator/plan/cluster/cluster_room.h"

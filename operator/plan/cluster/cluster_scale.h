@@ -19,4 +19,9 @@ bool may_shrink_to(int32_t brokers, const api::KafkaCluster& cluster, const Clus
 void plan_scale(int32_t wanted, const api::KafkaCluster& now, const ClusterObserved& observed,
                 const desired::Defaults& defaults, Plan& plan);
 
+// Lets the brokers' own topics follow the number of brokers: changes their replicas to own_topic_replicas(), before the
+// cluster shrinks below that number. `now` is followed().
+void plan_own_topics(const api::KafkaCluster& cluster, const api::KafkaCluster& now, const ClusterObserved& observed,
+                     Plan& plan);
+
 }  // namespace millrace::plan
