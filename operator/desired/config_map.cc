@@ -84,9 +84,8 @@ std::string recovery_yaml(const std::string& log_from) {
 int32_t replicas_by_default(int32_t brokers) { return std::min(brokers, kReplicasByDefault); }
 
 bool is_reserved_property(std::string_view name) {
-  return std::find(kReserved.begin(), kReserved.end(), name) != kReserved.end() ||
-         std::find(kReservedOurs.begin(), kReservedOurs.end(), name) != kReservedOurs.end() ||
-         is_reserved_for_security(name);
+  return std::ranges::find(kReserved, name) != kReserved.end() ||
+         std::ranges::find(kReservedOurs, name) != kReservedOurs.end() || is_reserved_for_security(name);
 }
 
 std::string recovery_file(std::string_view log_from) {
@@ -136,7 +135,7 @@ kube::Object config_map(const api::KafkaCluster& cluster, const std::string& clu
     data[file + ".optional"] = is_done ? "" : recovery_yaml(from);
   }
   for (int32_t i = 0; i < cluster.replicas; ++i) {
-    const bool has_all = std::all_of(cluster.listeners.begin(), cluster.listeners.end(), [&](const auto& listener) {
+    const bool has_all = std::ranges::all_of(cluster.listeners, [&](const auto& listener) {
       return listener.type == "internal" || present.addresses.contains(external_service_name(cluster, listener, i));
     });
     const auto before = has_all ? std::nullopt : advertised_before(cluster, present.config_map, i);

@@ -88,8 +88,7 @@ Json merged(Json base, const Json& over) {
   }
   if (is_named_list(base) && is_named_list(over)) {
     for (const Json& item : over) {
-      const auto same =
-          std::find_if(base.begin(), base.end(), [&](const Json& one) { return one["name"] == item["name"]; });
+      const auto same = std::ranges::find_if(base, [&](const Json& one) { return one["name"] == item["name"]; });
       if (same == base.end()) {
         base.push_back(item);
       } else {

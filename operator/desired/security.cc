@@ -50,7 +50,7 @@ void add_oauth(const api::Oauth& oauth, api::Config& config) {
   config["sasl.oauthbearer.jwks.endpoint.refresh.ms"] = kKeysRefreshMs;
   config["sasl.oauthbearer.expected.issuer"] = oauth.issuer;
   config["sasl.oauthbearer.sub.claim.name"] = oauth.username_claim;
-  if (std::find(oauth.audiences.begin(), oauth.audiences.end(), "*") != oauth.audiences.end()) {
+  if (std::ranges::find(oauth.audiences, "*") != oauth.audiences.end()) {
     config["sasl.oauthbearer.allow.unverified.audience"] = "true";
     return;
   }
@@ -118,13 +118,12 @@ Json token_volume() {
 std::string to_string(BrokerTls stage) { return std::string(kStages[static_cast<size_t>(stage)]); }
 
 BrokerTls broker_tls_of(std::string_view annotation) {
-  const auto found = std::find(kStages.begin(), kStages.end(), annotation);
+  const auto found = std::ranges::find(kStages, annotation);
   return found == kStages.end() ? BrokerTls::disabled : static_cast<BrokerTls>(found - kStages.begin());
 }
 
 bool is_secure(const api::KafkaCluster& cluster) {
-  return cluster.authorization.enabled ||
-         std::any_of(cluster.listeners.begin(), cluster.listeners.end(), [](const api::ListenerSpec& listener) {
+  return cluster.authorization.enabled || std::ranges::any_of(cluster.listeners, [](const api::ListenerSpec& listener) {
            return listener.name != kOperatorListener && (listener.tls || !listener.authentication.empty());
          });
 }
@@ -159,7 +158,7 @@ std::string dropped_security_setting(const api::KafkaCluster& cluster) {
         return argument == setting ||
                (is_open && argument.is_string() && argument.get<std::string>().starts_with(setting));
       };
-      if (!given.is_array() || std::none_of(given.begin(), given.end(), has_it)) return name;
+      if (!given.is_array() || std::ranges::none_of(given, has_it)) return name;
     }
   }
   return {};
@@ -171,8 +170,8 @@ void add_security(const api::KafkaCluster& followed, Json& pod) {
   pod["metadata"]["annotations"][std::string(kBrokerTls)] = to_string(broker_tls_of(followed));
   for (const auto& [name, value] : security_properties(followed)) set_property(name, value, pod);
   mount({{"name", "millrace-keys"}, {"secret", {{"secretName", keys_secret_name(followed.name)}}}}, kKeysPath, pod);
-  if (std::any_of(followed.listeners.begin(), followed.listeners.end(),
-                  [](const api::ListenerSpec& listener) { return offers(listener, api::kByServiceAccount); })) {
+  if (std::ranges::any_of(followed.listeners,
+                          [](const api::ListenerSpec& listener) { return offers(listener, api::kByServiceAccount); })) {
     mount(token_volume(), kTokenPath, pod);
   }
 }

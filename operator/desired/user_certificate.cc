@@ -26,10 +26,9 @@ Result<UserCertificate> user_certificate(const SecretData& present, const Author
   if (!pem.empty() && !facts.rotates) {
     // If a former certificate is trusted again, its authority has been restored, and applications still have it.
     const std::vector<tls::CertificateFacts> all = tls::facts_of(last_chain + present.get(kFormerCertificates));
-    result.replaces_foreign =
-        !all.empty() && std::none_of(all.begin(), all.end(), [&](const tls::CertificateFacts& one) {
-          return tls::check_issuer(one.pem, authority.trusted()).has_value();
-        });
+    result.replaces_foreign = !all.empty() && std::ranges::none_of(all, [&](const tls::CertificateFacts& one) {
+      return tls::check_issuer(one.pem, authority.trusted()).has_value();
+    });
   }
 
   std::set<std::string> subjects{tls::facts_of(result.chain).at(0).subject};

@@ -44,7 +44,7 @@ using kube::Json;
 bool contains(const Json& present, const Json& wanted) {
   if (wanted.is_object()) {
     if (!present.is_object()) return false;
-    return std::all_of(wanted.items().begin(), wanted.items().end(), [&](const auto& member) {
+    return std::ranges::all_of(wanted.items(), [&](const auto& member) {
       const auto found = present.find(member.key());
       return found != present.end() && contains(*found, member.value());
     });
@@ -107,12 +107,11 @@ void offer_update(const api::KafkaCluster& now, const std::string& hash, const C
 }
 
 bool is_outdated(const ClusterObserved& observed, const std::string& hash) {
-  return std::any_of(observed.pods.begin(), observed.pods.end(),
-                     [&](const PodFacts& pod) { return pod.is_outdated(hash); });
+  return std::ranges::any_of(observed.pods, [&](const PodFacts& pod) { return pod.is_outdated(hash); });
 }
 
 // Whether the cluster changes. A step that Kubernetes refuses again and again must not keep data from moving.
-bool is_changing(const Plan& plan) { return !std::all_of(plan.steps.begin(), plan.steps.end(), is_independent); }
+bool is_changing(const Plan& plan) { return !std::ranges::all_of(plan.steps, is_independent); }
 
 // Plans restarts, changes of voters, and the departure of brokers, in this order. Returns true if none of them is left,
 // so that replicas may be spread.
@@ -138,8 +137,8 @@ bool plan_brokers(const api::KafkaCluster& now, std::optional<int32_t> brokers, 
 // The cluster's own budget is for drains. While it refuses all evictions, a restart with a permit passes it, because
 // the restart may be what a lagging broker needs. The budget then stays as it is: the next broker is about to lag.
 void pass_own_budget(const ClusterObserved& observed, Plan& plan) {
-  const auto restart = std::find_if(plan.steps.begin(), plan.steps.end(),
-                                    [](const Step& step) { return std::holds_alternative<RestartPod>(step); });
+  const auto restart =
+      std::ranges::find_if(plan.steps, [](const Step& step) { return std::holds_alternative<RestartPod>(step); });
   if (restart == plan.steps.end()) return;
   if (!allows_no_eviction(observed) && !has_lagging_replicas(observed.kafka)) return;
   std::get<RestartPod>(*restart).passes_own_budget = true;
@@ -237,7 +236,7 @@ std::string in_status(const kube::Object& object, std::string_view condition, co
 
 int32_t ready_count(const std::vector<PodFacts>& pods) {
   return static_cast<int32_t>(
-      std::count_if(pods.begin(), pods.end(), [](const PodFacts& pod) { return pod.is_ready && !pod.is_deleting; }));
+      std::ranges::count_if(pods, [](const PodFacts& pod) { return pod.is_ready && !pod.is_deleting; }));
 }
 
 std::string cluster_id_of(const api::KafkaCluster& cluster, const ClusterObserved& observed) {

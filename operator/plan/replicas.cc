@@ -9,14 +9,12 @@ namespace millrace::plan {
 
 namespace {
 
-bool holds(const std::vector<int32_t>& brokers, int32_t id) {
-  return std::find(brokers.begin(), brokers.end(), id) != brokers.end();
-}
+bool holds(const std::vector<int32_t>& brokers, int32_t id) { return std::ranges::find(brokers, id) != brokers.end(); }
 
 // True if another broker of `replicas` is in the same rack as `id`.
 bool shares_rack(const ReplicaPlaces& places, const std::vector<int32_t>& replicas, int32_t id) {
   const auto own = places.brokers.find(id);
-  return own != places.brokers.end() && std::any_of(replicas.begin(), replicas.end(), [&](int32_t other) {
+  return own != places.brokers.end() && std::ranges::any_of(replicas, [&](int32_t other) {
            const auto found = places.brokers.find(other);
            return other != id && found != places.brokers.end() && found->second.rack == own->second.rack;
          });
@@ -44,8 +42,7 @@ void take_one(ReplicaPlaces& places, const std::vector<int32_t>& in_sync, std::v
     return std::tuple(holds(in_sync, id), stays, id == replicas.front(), !shares_rack(places, replicas, id),
                       stays ? -broker->second.replicas : 0);
   };
-  const auto least =
-      std::min_element(replicas.begin(), replicas.end(), [&](int32_t a, int32_t b) { return worth(a) < worth(b); });
+  const auto least = std::ranges::min_element(replicas, [&](int32_t a, int32_t b) { return worth(a) < worth(b); });
   if (const auto broker = places.brokers.find(*least); broker != places.brokers.end()) --broker->second.replicas;
   replicas.erase(least);
 }

@@ -11,7 +11,7 @@ namespace {
 using kube::Json;
 
 bool has_pod(bool is_updated, const std::string& hash, const ClusterObserved& observed) {
-  return std::any_of(observed.pods.begin(), observed.pods.end(), [&](const PodFacts& pod) {
+  return std::ranges::any_of(observed.pods, [&](const PodFacts& pod) {
     return (pod.template_hash == hash) == is_updated && !pod.is_deleting;
   });
 }
@@ -20,8 +20,7 @@ bool has_pod(bool is_updated, const std::string& hash, const ClusterObserved& ob
 void keep_service_ports(const Json& present, bool has_updated_pod, Json& wanted) {
   for (const Json& old : present) {
     if (!old.contains("port") || !old.contains("targetPort")) continue;
-    const auto same =
-        std::find_if(wanted.begin(), wanted.end(), [&](const Json& one) { return one["port"] == old["port"]; });
+    const auto same = std::ranges::find_if(wanted, [&](const Json& one) { return one["port"] == old["port"]; });
     if (same == wanted.end()) {
       wanted.push_back({{"name", "tcp-former-" + old["port"].dump()},
                         {"port", old["port"]},
@@ -35,15 +34,14 @@ void keep_service_ports(const Json& present, bool has_updated_pod, Json& wanted)
 
 void keep_policy_ports(const Json& present, Json& wanted) {
   for (const Json& rule : present) {
-    const auto same = std::find_if(wanted.begin(), wanted.end(), [&](const Json& one) {
-      return one.value("from", Json()) == rule.value("from", Json());
-    });
+    const auto same = std::ranges::find_if(
+        wanted, [&](const Json& one) { return one.value("from", Json()) == rule.value("from", Json()); });
     // Peers that are no longer wanted must not last. The second rule admits only brokers and the operator.
     Json& ports = (same == wanted.end() ? wanted.at(1) : *same)["ports"];
     for (const Json& old : rule.value("ports", Json::array())) {
       const auto is_listed = [&](const Json& one) { return std::ranges::count(one["ports"], old) > 0; };
       const bool is_named = old.value("port", Json()).is_string();
-      if (is_named && std::none_of(wanted.begin(), wanted.end(), is_listed)) ports.push_back(old);
+      if (is_named && std::ranges::none_of(wanted, is_listed)) ports.push_back(old);
     }
   }
 }
@@ -74,7 +72,7 @@ bool leads_to_old_pods(const kube::Object& object, const std::string& hash, cons
   // The object of one broker ends with its pod, because its successor may need its node port.
   const std::string name = object.name();
   const bool is_of_all = name.ends_with("-bootstrap");
-  return std::any_of(observed.pods.begin(), observed.pods.end(), [&](const PodFacts& pod) {
+  return std::ranges::any_of(observed.pods, [&](const PodFacts& pod) {
     return pod.template_hash != hash && !pod.is_deleting &&
            (is_of_all || name.ends_with("-" + std::to_string(pod.ordinal)));
   });

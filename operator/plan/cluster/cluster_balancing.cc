@@ -71,8 +71,7 @@ std::string message_of(const BalancerReport& balancer) {
 bool has_empty_broker(const KafkaFacts& kafka) {
   const auto is_empty = [](const metadata::BrokerReport& broker) { return broker.counts.replicas == 0; };
   const auto is_crowded = [](const metadata::BrokerReport& broker) { return broker.counts.replicas >= 4; };
-  return std::any_of(kafka.brokers.begin(), kafka.brokers.end(), is_empty) &&
-         std::any_of(kafka.brokers.begin(), kafka.brokers.end(), is_crowded);
+  return std::ranges::any_of(kafka.brokers, is_empty) && std::ranges::any_of(kafka.brokers, is_crowded);
 }
 
 // True if a broker has less than half of the average number of replicas.

@@ -47,7 +47,7 @@ std::optional<api::CrashStatus> last_crash(const api::KafkaCluster& cluster, con
 
 void keep_crashes_without_pod(const api::KafkaCluster& cluster, std::vector<api::BrokerStatus>& rows) {
   for (int32_t id = 0; id < std::min(cluster.replicas, kBrokersMax); ++id) {
-    const auto next = std::find_if(rows.begin(), rows.end(), [&](const auto& row) { return row.id >= id; });
+    const auto next = std::ranges::find_if(rows, [&](const auto& row) { return row.id >= id; });
     if (next != rows.end() && next->id == id) continue;
     if (std::optional<api::CrashStatus> crash = crash_in_status(cluster, id)) {
       rows.insert(next, {.id = id, .pod = desired::pod_name(cluster.name, id), .last_crash = std::move(crash)});
@@ -61,8 +61,7 @@ std::optional<Json> status_with_crashes(const kube::Object& object, const std::v
   Json& rows = status["brokers"];
   for (const PodFacts& pod : pods) {
     if (!pod.crash) continue;
-    auto row =
-        std::find_if(rows.begin(), rows.end(), [&](const Json& one) { return one.value("id", -1) >= pod.ordinal; });
+    auto row = std::ranges::find_if(rows, [&](const Json& one) { return one.value("id", -1) >= pod.ordinal; });
     if (row == rows.end() || row->value("id", -1) != pod.ordinal) {
       row = rows.insert(row, Json{{"id", pod.ordinal}, {"pod", pod.name}, {"ready", pod.is_ready}});
     }

@@ -103,25 +103,23 @@ void plan_quorum(int32_t wanted, const ClusterObserved& observed, Plan& plan) {
   }
   if (voters.size() == 3 && missing == std::vector{3, 4} && are_three_voters_safer(observed.kafka, plan)) return;
   std::vector<int32_t> able;
-  std::copy_if(missing.begin(), missing.end(), std::back_inserter(able),
-               [&](int32_t id) { return may_vote(id, observed, plan); });
+  std::ranges::copy_if(missing, std::back_inserter(able), [&](int32_t id) { return may_vote(id, observed, plan); });
   // An even number of voters survives no more losses than one voter fewer. The plan passes through it only if the next
   // broker can vote, too.
   const bool ends_odd = voters.size() % 2 == 0 || able.size() > 1 || able.size() == missing.size();
   if (!able.empty() && ends_odd) return add_voter(able.front(), observed, plan);
   if (!missing.empty()) return;
-  const int32_t last = *std::max_element(voters.begin(), voters.end());
+  const int32_t last = *std::ranges::max_element(voters);
   if (last >= count && may_lose_vote(last, wanted, observed)) remove_voter(last, observed, plan);
 }
 
 std::optional<Condition> missing_voters(const api::KafkaCluster& now, const ClusterObserved& observed) {
   const std::vector<int32_t>& voters = observed.kept.voters;
-  const auto there = std::count_if(voters.begin(), voters.end(), [&](int32_t id) { return id < now.replicas; });
+  const auto there = std::ranges::count_if(voters, [&](int32_t id) { return id < now.replicas; });
   const size_t needed = voters.size() / 2 + 1;
   if (observed.kafka.is_reachable || voters.empty() || static_cast<size_t>(there) >= needed) return std::nullopt;
   // Asks for all brokers instead of the voters only, because each may have partitions without another replica.
-  const std::string brokers =
-      std::to_string(std::max(observed.kept.brokers, *std::max_element(voters.begin(), voters.end()) + 1));
+  const std::string brokers = std::to_string(std::max(observed.kept.brokers, *std::ranges::max_element(voters) + 1));
   return stalled("MissingVoters", "the volumes belong to an earlier cluster, whose metadata quorum needs " +
                                       std::to_string(needed) + " of " + std::to_string(voters.size()) +
                                       " voters, but the cluster has only " + std::to_string(there) +

@@ -93,7 +93,7 @@ double share_of_disk(const metadata::BrokerReport& broker) {
 }
 
 const metadata::BrokerReport* first_down(const Reports& brokers, Timestamp since_ms) {
-  const auto found = std::find_if(brokers.begin(), brokers.end(), [&](const metadata::BrokerReport* broker) {
+  const auto found = std::ranges::find_if(brokers, [&](const metadata::BrokerReport* broker) {
     return broker->fenced && broker->state_since_ms <= since_ms;
   });
   return found == brokers.end() ? nullptr : *found;
@@ -262,8 +262,7 @@ class Leaving {
 
 bool has_to_go(const api::KafkaCluster& cluster, const api::KafkaCluster& now, const ClusterObserved& observed) {
   const auto& brokers = observed.kafka.brokers;
-  return cluster.replicas < now.replicas ||
-         std::any_of(brokers.begin(), brokers.end(), [&](const metadata::BrokerReport& one) {
+  return cluster.replicas < now.replicas || std::ranges::any_of(brokers, [&](const metadata::BrokerReport& one) {
            return one.id.value() >= now.replicas || one.decommission;
          });
 }

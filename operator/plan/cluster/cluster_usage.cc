@@ -131,8 +131,7 @@ std::vector<Usage> usage_of(const api::KafkaCluster& cluster, const KafkaFacts& 
 std::vector<Usage> demand_of(const api::KafkaCluster& cluster, const KafkaFacts& kafka, int32_t brokers,
                              std::string_view rack) {
   const Brokers up = brokers_up(kafka, rack);
-  const auto sharers =
-      std::count_if(up.begin(), up.end(), [&](const BrokerReport* one) { return one->id.value() < brokers; });
+  const auto sharers = std::ranges::count_if(up, [&](const BrokerReport* one) { return one->id.value() < brokers; });
   std::vector<Usage> all = shared_usage(cluster, up, static_cast<size_t>(sharers));
   const double of_clients = share_of_clients(kafka, &metadata::BrokerLoad::minute);
   for (Usage& usage : all) {
@@ -146,9 +145,9 @@ std::vector<Usage> demand_of(const api::KafkaCluster& cluster, const KafkaFacts&
 }
 
 bool is_load_obscured(const KafkaFacts& kafka) {
-  return kafka.replicas_being_added > 0 &&
-         std::none_of(kafka.brokers.begin(), kafka.brokers.end(),
-                      [](const BrokerReport& broker) { return broker.partition_load.has_value(); });
+  return kafka.replicas_being_added > 0 && std::ranges::none_of(kafka.brokers, [](const BrokerReport& broker) {
+           return broker.partition_load.has_value();
+         });
 }
 
 std::optional<api::LoadStatus> load_status(const api::KafkaCluster& cluster, const KafkaFacts& kafka) {
