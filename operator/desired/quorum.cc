@@ -6,16 +6,6 @@
 
 namespace millrace::desired {
 
-namespace {
-
-int digit_of(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  return -1;
-}
-
-}  // namespace
-
 int32_t voters_at_first(int32_t replicas) { return replicas < kVotersAtFirst ? 1 : kVotersAtFirst; }
 
 int32_t voters_of(int32_t replicas) { return replicas < 3 ? 1 : replicas < 5 ? 3 : 5; }
@@ -42,8 +32,8 @@ std::string cluster_id_from(std::string_view uid) {
   Uuid id;
   size_t nibbles = 0;
   for (const char c : uid) {
-    const int digit = digit_of(c);
-    if (digit < 0 || nibbles == 2 * id.bytes.size()) continue;
+    const size_t digit = std::string_view("0123456789abcdef").find(c);
+    if (digit == std::string_view::npos || nibbles == 2 * id.bytes.size()) continue;
     id.bytes[nibbles / 2] |= static_cast<std::byte>(nibbles % 2 == 0 ? digit << 4 : digit);
     ++nibbles;
   }

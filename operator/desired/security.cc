@@ -4,6 +4,7 @@
 #include <array>
 #include <nlohmann/json.hpp>
 
+#include "broker/base/strings.h"
 #include "operator/desired/keys.h"
 #include "operator/desired/metadata.h"
 #include "operator/desired/names.h"
@@ -50,12 +51,11 @@ void add_oauth(const api::Oauth& oauth, api::Config& config) {
   config["sasl.oauthbearer.jwks.endpoint.refresh.ms"] = kKeysRefreshMs;
   config["sasl.oauthbearer.expected.issuer"] = oauth.issuer;
   config["sasl.oauthbearer.sub.claim.name"] = oauth.username_claim;
-  if (std::ranges::find(oauth.audiences, "*") != oauth.audiences.end()) {
+  if (std::ranges::count(oauth.audiences, "*") > 0) {
     config["sasl.oauthbearer.allow.unverified.audience"] = "true";
-    return;
+  } else {
+    config["sasl.oauthbearer.expected.audience"] = join(oauth.audiences, ",");
   }
-  std::string& audiences = config["sasl.oauthbearer.expected.audience"];
-  for (const std::string& audience : oauth.audiences) audiences.append(audiences.empty() ? "" : ",").append(audience);
 }
 
 api::Config listener_properties(const api::KafkaCluster& cluster, const api::ListenerSpec& listener) {
@@ -123,9 +123,10 @@ BrokerTls broker_tls_of(std::string_view annotation) {
 }
 
 bool is_secure(const api::KafkaCluster& cluster) {
-  return cluster.authorization.enabled || std::ranges::any_of(cluster.listeners, [](const api::ListenerSpec& listener) {
-           return listener.name != kOperatorListener && (listener.tls || !listener.authentication.empty());
-         });
+  const auto is_protected = [](const api::ListenerSpec& listener) {
+    return listener.name != kOperatorListener && (listener.tls || !listener.authentication.empty());
+  };
+  return cluster.authorization.enabled || std::ranges::any_of(cluster.listeners, is_protected);
 }
 
 bool has_operator_listener(const kube::Object& pod) { return has_port(pod, kOperatorListener); }
@@ -170,10 +171,8 @@ void add_security(const api::KafkaCluster& followed, Json& pod) {
   pod["metadata"]["annotations"][std::string(kBrokerTls)] = to_string(broker_tls_of(followed));
   for (const auto& [name, value] : security_properties(followed)) set_property(name, value, pod);
   mount({{"name", "millrace-keys"}, {"secret", {{"secretName", keys_secret_name(followed.name)}}}}, kKeysPath, pod);
-  if (std::ranges::any_of(followed.listeners,
-                          [](const api::ListenerSpec& listener) { return offers(listener, api::kByServiceAccount); })) {
-    mount(token_volume(), kTokenPath, pod);
-  }
+  const auto takes_tokens = [](const api::ListenerSpec& one) { return offers(one, api::kByServiceAccount); };
+  if (std::ranges::any_of(followed.listeners, takes_tokens)) mount(token_volume(), kTokenPath, pod);
 }
 
 }  // namespace millrace::desired
