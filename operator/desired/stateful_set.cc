@@ -8,7 +8,6 @@
 #include "operator/desired/object_storage.h"
 #include "operator/desired/pod_parts.h"
 #include "operator/desired/quorum.h"
-#include "operator/desired/recovery.h"
 #include "operator/desired/schema_registry.h"
 #include "operator/desired/security.h"
 #include "operator/kube/text_hash.h"

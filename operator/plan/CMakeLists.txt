@@ -9,8 +9,7 @@ operator_library(plan
     cluster/broker_maintenance.cc
     cluster/cluster_advice.cc cluster/cluster_autoscaling.cc cluster/cluster_balancing.cc cluster/cluster_crashes.cc
     cluster/cluster_health.cc cluster/cluster_layout.cc cluster/cluster_live.cc cluster/cluster_lost_node.cc
-    cluster/cluster_quorum.cc cluster/cluster_restart.cc
-    cluster/cluster_room.cc cluster/cluster_scale.cc
+    cluster/cluster_quorum.cc cluster/cluster_restart.cc cluster/cluster_room.cc cluster/cluster_scale.cc
     cluster/cluster_status.cc
     cluster/cluster_usage.cc cluster/cluster_withdrawal.cc cluster/ignored.cc cluster/maintenance.cc cluster/refusals.cc
     cluster/restart_group.cc

@@ -44,7 +44,7 @@ using kube::Json;
 bool contains(const Json& present, const Json& wanted) {
   if (wanted.is_object()) {
     if (!present.is_object()) return false;
-    return std::ranges::all_of(wanted.items(), [&](const auto& member) {
+    return std::all_of(wanted.items().begin(), wanted.items().end(), [&](const auto& member) {
       const auto found = present.find(member.key());
       return found != present.end() && contains(*found, member.value());
     });

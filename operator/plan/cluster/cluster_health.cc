@@ -9,7 +9,6 @@
 #include "operator/kube/time.h"
 #include "operator/plan/bucket/cluster_restore.h"
 #include "operator/plan/cluster/cluster_quorum.h"
-#include "operator/plan/cluster/cluster_scale.h"
 #include "operator/plan/cluster_data.h"
 #include "operator/plan/cluster_plan.h"
 

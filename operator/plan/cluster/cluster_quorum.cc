@@ -7,7 +7,7 @@
 
 #include "broker/base/strong_id.h"
 #include "operator/desired/quorum.h"
-#include "operator/plan/cluster/cluster_autoscaling.h"
+#include "operator/plan/cluster/cluster_advice.h"
 #include "operator/plan/cluster/cluster_layout.h"
 #include "operator/plan/cluster/cluster_live.h"
 #include "operator/plan/cluster_plan.h"

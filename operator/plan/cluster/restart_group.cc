@@ -1,7 +1,5 @@
 #include "operator/plan/cluster/restart_group.h"
 
-#include <algorithm>
-
 namespace millrace::plan {
 
 namespace {

@@ -1,7 +1,5 @@
 #include "operator/plan/mirrors/mirror_report.h"
 
-#include <algorithm>
-
 #include "broker/base/printable.h"
 #include "broker/protocol/mirror_api.h"
 #include "operator/plan/cluster_plan.h"

@@ -1,6 +1,5 @@
 #include "operator/plan/topics/topic_plan.h"
 
-#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <set>
 #include <utility>

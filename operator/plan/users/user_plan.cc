@@ -6,7 +6,6 @@
 #include "broker/tls/crypto.h"
 #include "operator/api/connect_prefixes.h"
 #include "operator/api/namespace_prefixes.h"
-#include "operator/desired/authorities.h"
 #include "operator/desired/keys.h"
 #include "operator/kube/text_hash.h"
 #include "operator/kube/time.h"

@@ -7,7 +7,6 @@
 
 #include "broker/base/strong_id.h"
 #include "operator/api/quantity.h"
-#include "operator/desired/names.h"
 #include "operator/plan/cluster_objects.h"
 #include "operator/plan/volumes/cluster_storage.h"
 
