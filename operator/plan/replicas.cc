@@ -42,7 +42,7 @@ void take_one(ReplicaPlaces& places, const std::vector<int32_t>& in_sync, std::v
     return std::tuple(holds(in_sync, id), stays, id == replicas.front(), !shares_rack(places, replicas, id),
                       stays ? -broker->second.replicas : 0);
   };
-  const auto least = std::ranges::min_element(replicas, [&](int32_t a, int32_t b) { return worth(a) < worth(b); });
+  const auto least = std::ranges::min_element(replicas, {}, worth);
   if (const auto broker = places.brokers.find(*least); broker != places.brokers.end()) --broker->second.replicas;
   replicas.erase(least);
 }

@@ -80,9 +80,10 @@ bool goes_on(const Advice& before, const Advice& advice, const api::KafkaCluster
 
 // A cluster whose second broker was withdrawn also has spec.replicas at its default.
 bool was_reset(const api::KafkaCluster& cluster, const KafkaFacts& kafka) {
-  const bool is_alone = kafka.is_certain() && std::ranges::all_of(kafka.brokers, [](const auto& one) {
-                          return one.id.value() == 0 || (one.fenced && one.counts.replicas == 0);
-                        });
+  const auto is_first_or_gone = [](const metadata::BrokerReport& one) {
+    return one.id.value() == 0 || (one.fenced && one.counts.replicas == 0);
+  };
+  const bool is_alone = kafka.is_certain() && std::ranges::all_of(kafka.brokers, is_first_or_gone);
   return cluster.replicas == api::KafkaClusterSpec().replicas && !is_alone;
 }
 

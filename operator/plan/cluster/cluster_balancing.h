@@ -9,7 +9,7 @@
 namespace millrace::plan {
 
 // For a cluster that has nothing else to do; `now` is followed(). Returns the condition Progressing while replicas
-// move. Where the balancer does not fill new brokers, this does it.
+// move. Where the balancer does not fill new brokers, the operator moves replicas to them.
 std::optional<Condition> plan_balancing(const api::KafkaCluster& now, const ClusterObserved& observed, Plan& plan);
 // Stops a balancer that should no longer move partitions, before any other step and whatever state the cluster is in.
 void plan_balancer_stop(const api::KafkaCluster& now, const KafkaFacts& kafka, Plan& plan);

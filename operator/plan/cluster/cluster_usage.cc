@@ -145,9 +145,8 @@ std::vector<Usage> demand_of(const api::KafkaCluster& cluster, const KafkaFacts&
 }
 
 bool is_load_obscured(const KafkaFacts& kafka) {
-  return kafka.replicas_being_added > 0 && std::ranges::none_of(kafka.brokers, [](const BrokerReport& broker) {
-           return broker.partition_load.has_value();
-         });
+  const auto reports_load = [](const BrokerReport& broker) { return broker.partition_load.has_value(); };
+  return kafka.replicas_being_added > 0 && std::ranges::none_of(kafka.brokers, reports_load);
 }
 
 std::optional<api::LoadStatus> load_status(const api::KafkaCluster& cluster, const KafkaFacts& kafka) {
