@@ -30,8 +30,7 @@ std::string many_words(int crashes) { return std::to_string(crashes) + " brokers
 
 // Older CRDs drop status.brokers[].lastCrash, but keep the Warning condition, which names or counts the crashes.
 bool is_in_warning(const api::KafkaCluster& cluster, const std::string& words, int number, int pods) {
-  const Json* const warning = cluster.object.condition(kWarning);
-  const std::string message = warning == nullptr ? "" : warning->value("message", "");
+  const std::string message = in_status(cluster.object, kWarning, "message");
   if (message.find(words) != std::string::npos) return true;
   for (int counted = number; number > kCrashesNamedMax && counted <= pods; ++counted) {
     if (message.find(many_words(counted)) != std::string::npos) return true;
@@ -48,7 +47,7 @@ std::optional<api::CrashStatus> last_crash(const api::KafkaCluster& cluster, con
 
 void keep_crashes_without_pod(const api::KafkaCluster& cluster, std::vector<api::BrokerStatus>& rows) {
   for (int32_t id = 0; id < std::min(cluster.replicas, kBrokersMax); ++id) {
-    const auto next = std::find_if(rows.begin(), rows.end(), [&](const auto& row) { return row.id >= id; });
+    const auto next = std::ranges::find_if(rows, [&](const auto& row) { return row.id >= id; });
     if (next != rows.end() && next->id == id) continue;
     if (std::optional<api::CrashStatus> crash = crash_in_status(cluster, id)) {
       rows.insert(next, {.id = id, .pod = desired::pod_name(cluster.name, id), .last_crash = std::move(crash)});
@@ -62,8 +61,7 @@ std::optional<Json> status_with_crashes(const kube::Object& object, const std::v
   Json& rows = status["brokers"];
   for (const PodFacts& pod : pods) {
     if (!pod.crash) continue;
-    auto row =
-        std::find_if(rows.begin(), rows.end(), [&](const Json& one) { return one.value("id", -1) >= pod.ordinal; });
+    auto row = std::ranges::find_if(rows, [&](const Json& one) { return one.value("id", -1) >= pod.ordinal; });
     if (row == rows.end() || row->value("id", -1) != pod.ordinal) {
       row = rows.insert(row, Json{{"id", pod.ordinal}, {"pod", pod.name}, {"ready", pod.is_ready}});
     }

@@ -1,12 +1,14 @@
 #include "operator/plan/cluster/cluster_health.h"
 
 #include <algorithm>
+#include <nlohmann/json.hpp>
 
+#include "broker/base/strings.h"
 #include "broker/base/strong_id.h"
 #include "operator/desired/names.h"
+#include "operator/kube/time.h"
 #include "operator/plan/bucket/cluster_restore.h"
 #include "operator/plan/cluster/cluster_quorum.h"
-#include "operator/plan/cluster/cluster_scale.h"
 #include "operator/plan/cluster_data.h"
 #include "operator/plan/cluster_plan.h"
 
@@ -31,6 +33,59 @@ std::string pods_in_trouble(const api::KafkaCluster& cluster, const std::vector<
     result += "; pod " + pod.name + ": " + trouble_of(pod, cluster);
   }
   return result;
+}
+
+using std::chrono::minutes;
+
+constexpr minutes kCrashLoopMax{2};
+constexpr minutes kRefusalMax{5};  // a node autoscaler may add a node, and a registry may come back
+constexpr minutes kStartMax{10};   // logs take time to recover, and volumes to attach
+
+bool has_lasted(int64_t since_ms, minutes limit, const ClusterObserved& observed) {
+  return since_ms >= 0 && std::chrono::milliseconds(observed.now_ms - since_ms) >= limit;
+}
+
+// Whether a process has ended after the pod stopped being ready. The first crash may be what made it unready.
+bool keeps_crashing(const PodFacts& pod, const ClusterObserved& observed) {
+  constexpr int64_t kReportDelayMs = 10'000;
+  return pod.crash && !has_lasted(pod.crash->at_ms, kStartMax, observed) &&
+         (pod.has_ended || pod.crash->at_ms > pod.unready_ms + kReportDelayMs);
+}
+
+bool is_stuck(const PodFacts& pod, const ClusterObserved& observed) {
+  if (pod.is_deleting) return !pod.is_held && has_lasted(pod.ends_ms, kStartMax, observed);
+  if (pod.is_ready) return false;
+  if (pod.obstacle == Obstacle::no_node || pod.obstacle == Obstacle::refused) {
+    return has_lasted(pod.since_ms, kRefusalMax, observed);
+  }
+  if (keeps_crashing(pod, observed)) {
+    return has_lasted(pod.unready_ms, pod.crash->is_from_outside ? kStartMax : kCrashLoopMax, observed);
+  }
+  // A restore takes as long as its downloads. Until it starts a pod again, the local backend reports its last stop.
+  const bool is_expected = pod.obstacle == Obstacle::not_ready ? unavailable_for_restore(observed.kafka).has_value()
+                                                               : pod.trouble.ends_with("the local cluster is stopped");
+  return !is_expected && has_lasted(pod.since_ms, kStartMax, observed);
+}
+
+// Only the status tells since when a block has been reported.
+bool has_lasted(const Block& block, minutes limit, const api::KafkaCluster& now, const ClusterObserved& observed) {
+  const kube::Json before = now.object.json().value("/status/rollout/blockedBy"_json_pointer, kube::Json::array());
+  return std::any_of(before.begin(), before.end(), [&](const kube::Json& one) {
+    return one.value("rule", "") == block.rule && one.value("object", "") == block.object &&
+           has_lasted(kube::time_of(one.value("since", "")).value_or(-1), limit, observed);
+  });
+}
+
+bool keeps_pod_away(const Block& block, const api::KafkaCluster& now, const ClusterObserved& observed) {
+  if (block.rule == "ExternalAddress") return has_lasted(block, kStartMax, now, observed);
+  return (block.rule == "PodMade" || block.rule == "NoRoom") && has_lasted(block, kRefusalMax, now, observed);
+}
+
+// While all replicas are in sync, waiting does not change the controller's answer.
+bool is_refused_for_good(const Block& block, const api::KafkaCluster& now, const ClusterObserved& observed) {
+  const auto lags = [](const metadata::BrokerReport& broker) { return broker.out_of_sync() > 0; };
+  return (block.rule == "MinInsync" || block.rule == "NoOtherLeader") &&
+         std::ranges::none_of(observed.kafka.brokers, lags) && has_lasted(block, kStartMax, now, observed);
 }
 
 }  // namespace
@@ -63,21 +118,19 @@ Condition availability(const ClusterObserved& observed) {
 
 std::optional<Condition> why_not_serving(const ClusterObserved& observed) {
   const KafkaFacts& kafka = observed.kafka;
-  const auto no = [](std::string reason, std::string message) {
-    return Condition{std::string(kReady), ConditionStatus::no, std::move(reason), std::move(message)};
-  };
   if (!kafka.is_reachable)
-    return no("KafkaUnreachable", "the brokers are ready, but none of them answers: " + kafka.error);
-  if (!kafka.is_certain()) return no("NoController", "the brokers have no controller: " + kafka.no_controller);
+    return waiting("KafkaUnreachable", "the brokers are ready, but none of them answers: " + kafka.error);
+  if (!kafka.is_certain()) return waiting("NoController", "the brokers have no controller: " + kafka.no_controller);
   std::string down;
   for (const PodFacts& pod : observed.pods) {
     const metadata::BrokerReport* const broker = kafka.find(pod.ordinal);
     if (broker != nullptr && broker->fenced) down.append(down.empty() ? "" : ", ").append(pod.name);
   }
-  if (!down.empty()) return no("BrokersNotReady", "the controller counts the brokers of these pods as down: " + down);
+  if (!down.empty())
+    return waiting("BrokersNotReady", "the controller counts the brokers of these pods as down: " + down);
   const Condition available = availability(observed);
   if (available.status == ConditionStatus::yes) return std::nullopt;
-  return no(available.reason, available.message);
+  return waiting(available.reason, available.message);
 }
 
 bool has_lagging_replicas(const KafkaFacts& kafka) {
@@ -110,23 +163,14 @@ void tell_of_replicas(const KafkaFacts& kafka, Plan& plan, Condition& progressin
 
 Condition ready_condition(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
   if (const std::optional<LostVolumes> lost = lost_volumes(cluster, observed)) {
-    return {std::string(kReady), ConditionStatus::no, "VolumesLost", lost->words, true};
+    return stalled("VolumesLost", lost->words);
   }
   if (std::optional<Condition> missing = missing_voters(cluster, observed)) return std::move(*missing);
   if (std::optional<Condition> missing = missing_brokers(cluster, observed)) return std::move(*missing);
-  const int32_t ready = ready_count(observed.pods);
-  const std::string count = std::to_string(ready) + " of " + std::to_string(cluster.replicas) + " brokers are ready";
-  Condition result{std::string(kReady), ConditionStatus::no, "", count + pods_in_trouble(cluster, observed.pods)};
-  if (ready < cluster.replicas) {
-    result.reason = "BrokersNotReady";
-  } else if (std::optional<Condition> trouble = why_not_serving(observed)) {
-    return std::move(*trouble);
-  } else {
-    result.status = ConditionStatus::yes;
-    result.reason = "AllBrokersReady";
-    result.message = count;
-  }
-  return result;
+  const int32_t up = ready_count(observed.pods);
+  const std::string count = std::to_string(up) + " of " + std::to_string(cluster.replicas) + " brokers are ready";
+  if (up < cluster.replicas) return waiting("BrokersNotReady", count + pods_in_trouble(cluster, observed.pods));
+  return why_not_serving(observed).value_or(ready("AllBrokersReady", count));
 }
 
 // Kubernetes often knows no reason. Brokers that were ready before wait for each other, or their node is lost.
@@ -139,6 +183,26 @@ std::string why_not_ready(const PodFacts& pod, const api::KafkaCluster& cluster,
   }
   const bool is_cut_off = !observed.kafka.is_certain() && has_log(cluster, observed);
   return is_cut_off ? "the broker is not ready: " + observed.kafka.trouble() : "the pod is starting";
+}
+
+void report_stuck_brokers(const api::KafkaCluster& now, const ClusterObserved& observed, Plan& plan) {
+  Condition& ready = plan.conditions.front();
+  for (const Block& block : plan.blocked_by) {
+    if (ready.status == ConditionStatus::yes && is_refused_for_good(block, now, observed))
+      ready = stalled("BrokerCannotStop",
+                      block.message + ". Give the topic more replicas, or lower its min.insync.replicas");
+  }
+  if (ready.status == ConditionStatus::yes || ready.needs_user) return;
+  const auto report = [&](const std::string& cause) {
+    ready.needs_user = true;
+    if (ready.message.find(cause) == std::string::npos) ready.message += "; " + cause;
+  };
+  for (const PodFacts& pod : observed.pods) {
+    if (is_stuck(pod, observed)) report("pod " + pod.name + ": " + why_not_ready(pod, now, observed));
+  }
+  for (const Block& block : plan.blocked_by) {
+    if (keeps_pod_away(block, now, observed)) report(block.message);
+  }
 }
 
 }  // namespace millrace::plan

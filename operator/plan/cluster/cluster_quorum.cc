@@ -7,7 +7,7 @@
 
 #include "broker/base/strong_id.h"
 #include "operator/desired/quorum.h"
-#include "operator/plan/cluster/cluster_autoscaling.h"
+#include "operator/plan/cluster/cluster_advice.h"
 #include "operator/plan/cluster/cluster_layout.h"
 #include "operator/plan/cluster/cluster_live.h"
 #include "operator/plan/cluster_plan.h"
@@ -21,13 +21,8 @@ std::string directory_text(const metadata::BrokerReport& broker) {
   return broker.directory_id.is_zero() ? std::string() : broker.directory_id.to_string();
 }
 
-bool has_voter(const std::vector<int32_t>& ids, int32_t id) {
-  return std::find(ids.begin(), ids.end(), id) != ids.end();
-}
-
 const QuorumMemberFacts* find(const std::vector<QuorumMemberFacts>& members, int32_t id) {
-  const auto found =
-      std::find_if(members.begin(), members.end(), [&](const QuorumMemberFacts& one) { return one.id == id; });
+  const auto found = std::ranges::find(members, id, &QuorumMemberFacts::id);
   return found == members.end() ? nullptr : &*found;
 }
 
@@ -62,10 +57,9 @@ void remove_voter(int32_t id, const ClusterObserved& observed, Plan& plan) {
 // Leaving brokers keep their vote until all replicas have moved, because until then they may still stay.
 bool may_lose_vote(int32_t id, int32_t wanted, const ClusterObserved& observed) {
   if (id < wanted) return true;
-  for (const metadata::BrokerReport& broker : observed.kafka.brokers) {
-    if (broker.id.value() >= id && (!broker.decommission || broker.decommission->partitions_left > 0)) return false;
-  }
-  return true;
+  return std::ranges::all_of(observed.kafka.brokers, [&](const metadata::BrokerReport& broker) {
+    return broker.id.value() < id || (broker.decommission && broker.decommission->partitions_left <= 0);
+  });
 }
 
 // Whether three voters survive the failure of any rack, and five might not. A new broker gets its rack after it has
@@ -105,35 +99,32 @@ void plan_quorum(int32_t wanted, const ClusterObserved& observed, Plan& plan) {
   const int32_t count = desired::voters_of(wanted);
   std::vector<int32_t> missing;
   for (int32_t id = 0; id < count; ++id) {
-    if (!has_voter(voters, id)) missing.push_back(id);
+    if (std::ranges::count(voters, id) == 0) missing.push_back(id);
   }
   if (voters.size() == 3 && missing == std::vector{3, 4} && are_three_voters_safer(observed.kafka, plan)) return;
   std::vector<int32_t> able;
-  std::copy_if(missing.begin(), missing.end(), std::back_inserter(able),
-               [&](int32_t id) { return may_vote(id, observed, plan); });
+  std::ranges::copy_if(missing, std::back_inserter(able), [&](int32_t id) { return may_vote(id, observed, plan); });
   // An even number of voters survives no more losses than one voter fewer. The plan passes through it only if the next
   // broker can vote, too.
   const bool ends_odd = voters.size() % 2 == 0 || able.size() > 1 || able.size() == missing.size();
   if (!able.empty() && ends_odd) return add_voter(able.front(), observed, plan);
   if (!missing.empty()) return;
-  const int32_t last = *std::max_element(voters.begin(), voters.end());
+  const int32_t last = *std::ranges::max_element(voters);
   if (last >= count && may_lose_vote(last, wanted, observed)) remove_voter(last, observed, plan);
 }
 
 std::optional<Condition> missing_voters(const api::KafkaCluster& now, const ClusterObserved& observed) {
   const std::vector<int32_t>& voters = observed.kept.voters;
-  const auto there = std::count_if(voters.begin(), voters.end(), [&](int32_t id) { return id < now.replicas; });
+  const auto there = std::ranges::count_if(voters, [&](int32_t id) { return id < now.replicas; });
   const size_t needed = voters.size() / 2 + 1;
   if (observed.kafka.is_reachable || voters.empty() || static_cast<size_t>(there) >= needed) return std::nullopt;
   // Asks for all brokers instead of the voters only, because each may have partitions without another replica.
-  const std::string brokers =
-      std::to_string(std::max(observed.kept.brokers, *std::max_element(voters.begin(), voters.end()) + 1));
-  return Condition{std::string(kReady), ConditionStatus::no, "MissingVoters",
-                   "the volumes belong to an earlier cluster, whose metadata quorum needs " + std::to_string(needed) +
-                       " of " + std::to_string(voters.size()) + " voters, but the cluster has only " +
-                       std::to_string(there) + ": set spec.replicas to " + brokers +
-                       ". When the cluster is ready, you can lower it again",
-                   true};
+  const std::string brokers = std::to_string(std::max(observed.kept.brokers, *std::ranges::max_element(voters) + 1));
+  return stalled("MissingVoters", "the volumes belong to an earlier cluster, whose metadata quorum needs " +
+                                      std::to_string(needed) + " of " + std::to_string(voters.size()) +
+                                      " voters, but the cluster has only " + std::to_string(there) +
+                                      ": set spec.replicas to " + brokers +
+                                      ". When the cluster is ready, you can lower it again");
 }
 
 }  // namespace millrace::plan

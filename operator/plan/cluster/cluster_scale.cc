@@ -3,15 +3,17 @@
 #include "operator/plan/cluster/cluster_scale.h"
 
 #include <algorithm>
+#include <chrono>
 #include <nlohmann/json.hpp>
+#include <vector>
 
+#include "broker/base/numbers.h"
 #include "broker/base/strong_id.h"
+#include "operator/desired/metadata.h"
 #include "operator/desired/names.h"
 #include "operator/plan/bucket/cluster_restore.h"
 #include "operator/plan/cluster/cluster_layout.h"
-#include "operator/plan/cluster/cluster_offsets.h"
 #include "operator/plan/cluster/cluster_restart.h"
-#include "operator/plan/cluster/cluster_scale_wait.h"
 #include "operator/plan/cluster_data.h"
 #include "operator/plan/cluster_objects.h"
 #include "operator/plan/cluster_plan.h"
@@ -19,8 +21,6 @@
 namespace millrace::plan {
 
 namespace {
-
-bool has_disruptive(const Plan& plan) { return std::any_of(plan.steps.begin(), plan.steps.end(), is_disruptive); }
 
 std::string refusal_of(const api::KafkaCluster& cluster, const WidestTopic& topic) {
   return "spec.replicas is " + std::to_string(cluster.replicas) + ", but topic " + topic.name + " has " +
@@ -79,6 +79,88 @@ std::string zone_risk(const api::KafkaCluster& cluster, int32_t now, const Clust
          std::string(desired::kAcceptZoneRisk) + " of the KafkaCluster to " + wanted;
 }
 
+using Reports = std::vector<const metadata::BrokerReport*>;
+
+constexpr double kNearlyFull = 0.8;
+constexpr double kTooFullForMoves = 0.95;       // the controller cancels its own moves to such a disk
+constexpr std::chrono::minutes kRestartMax{1};  // and those to a broker that is down for longer
+constexpr const char* kOrCancel = ", or raise spec.replicas to cancel the scale-down";
+
+double share_of_disk(const metadata::BrokerReport& broker) {
+  const auto used = static_cast<double>(broker.load.log_bytes.value_or(broker.load.disk_used_bytes));
+  if (broker.load.disk_used_bytes == 0) return 0;
+  return broker.load.disk_free_bytes == 0 ? 1 : used / (used + static_cast<double>(broker.load.disk_free_bytes));
+}
+
+const metadata::BrokerReport* first_down(const Reports& brokers, Timestamp since_ms) {
+  const auto found = std::ranges::find_if(brokers, [&](const metadata::BrokerReport* broker) {
+    return broker->fenced && broker->state_since_ms <= since_ms;
+  });
+  return found == brokers.end() ? nullptr : *found;
+}
+
+const metadata::BrokerReport* fullest_beyond(const Reports& brokers, double share) {
+  const metadata::BrokerReport* found = nullptr;
+  for (const metadata::BrokerReport* const broker : brokers) {
+    if (broker->fenced || share_of_disk(*broker) <= share) continue;
+    found = broker;
+    share = share_of_disk(*broker);
+  }
+  return found;
+}
+
+std::string name_and_rack(const metadata::BrokerReport& broker) {
+  return name_of(broker.id) + (broker.rack.empty() ? "" : " in rack " + broker.rack);
+}
+
+std::string wait_for_return(const metadata::BrokerReport& broker) {
+  return "It waits for " + name_and_rack(broker) + ", which is down. Bring that broker back" + kOrCancel;
+}
+
+std::string wait_for_room(const metadata::BrokerReport& broker) {
+  return "It waits for disk space on " + name_and_rack(broker) +
+         ". Increase spec.storage.size, shorten the retention of topics" + kOrCancel;
+}
+
+// A replica usually has to stay in its rack, so the brokers there are the most likely cause.
+std::string cause_of_stuck(const metadata::BrokerReport& leaving, const Reports& staying, const KafkaFacts& kafka) {
+  if (leaving.fenced && kafka.leaderless > 0) {
+    return "Partitions without a leader cannot be copied. Bring " + name_of(leaving.id) + " back";
+  }
+  Reports in_rack = staying;
+  std::erase_if(in_rack, [&](const metadata::BrokerReport* broker) { return broker->rack != leaving.rack; });
+  for (const Reports* const brokers : {static_cast<const Reports*>(&in_rack), &staying}) {
+    if (const auto* const down = first_down(*brokers, INT64_MAX)) return wait_for_return(*down);
+    if (const auto* const full = fullest_beyond(*brokers, kNearlyFull)) return wait_for_room(*full);
+  }
+  const auto* const fullest = fullest_beyond(in_rack.empty() ? staying : in_rack, 0);
+  if (fullest == nullptr) return "";
+  return "The partitions may be too large for the disk of " + name_and_rack(*fullest) + ". Increase spec.storage.size" +
+         kOrCancel;
+}
+
+// Names the broker that a decommission waits for, and what the user can do. Empty if nothing is known to hold it up.
+// The controller only reports how many replicas cannot move. The state of the other brokers shows why.
+std::string what_holds_up(const metadata::BrokerReport& leaving, const KafkaFacts& kafka) {
+  Reports staying;
+  for (const metadata::BrokerReport& broker : kafka.brokers) {
+    if (!broker.decommission) staying.push_back(&broker);
+  }
+  if (leaving.decommission->stuck > 0) return cause_of_stuck(leaving, staying, kafka);
+  if (leaving.decommission->moving == 0) return "";
+  // A user's reassignment may lead to such a broker, and a move also waits while too few replicas are in sync.
+  const std::string or_cancel = ", or cancel any reassignments to it that you have started";
+  if (const auto* const down = first_down(staying, kafka.now_ms - std::chrono::milliseconds(kRestartMax).count())) {
+    return "These moves may be waiting for " + name_and_rack(*down) + ", which is down. Bring that broker back" +
+           or_cancel;
+  }
+  if (const auto* const full = fullest_beyond(staying, kTooFullForMoves)) {
+    return "These moves may be waiting for " + name_and_rack(*full) +
+           ", whose disk is full. Increase spec.storage.size" + or_cancel;
+  }
+  return "";
+}
+
 std::string progress_of(int32_t broker, const metadata::DecommissionProgress& facts) {
   std::string words = name_of(BrokerId{broker}) + " is leaving: " + std::to_string(facts.partitions_left) +
                       " partitions still have a replica on it, " + std::to_string(facts.moving) + " of them are moving";
@@ -122,8 +204,7 @@ class Leaving {
       const std::string cause = what_holds_up(*broker, observed_.kafka);
       return block("Decommission", id, progress_of(id, *broker->decommission) + (cause.empty() ? "" : ". " + cause));
     }
-    const std::vector<int32_t>& voters = observed_.kafka.voters;
-    if (std::find(voters.begin(), voters.end(), id) != voters.end()) {
+    if (std::ranges::count(observed_.kafka.voters, id) > 0) {
       return block("Quorum", id, name_of(BrokerId{id}) + " leaves when it is no longer a voter of the metadata quorum");
     }
     if (id < now_.replicas) return take_pod(id, broker);
@@ -150,7 +231,8 @@ class Leaving {
   }
 
   void take_pod(int32_t id, const metadata::BrokerReport* broker) {
-    if (plan_.ask || has_disruptive(plan_) || (!plan_.blocked_by.empty() && !is_leaving_broker_down())) return;
+    const bool is_busy = plan_.ask || std::ranges::any_of(plan_.steps, is_disruptive);
+    if (is_busy || (!plan_.blocked_by.empty() && !is_leaving_broker_down())) return;
     const PodFacts* const own = observed_.find_pod(id);
     // Any other broker takes nothing away, so it need not wait for a pod that may be stuck on a lost node.
     const bool serves = own != nullptr && own->is_ready && broker != nullptr;
@@ -180,8 +262,7 @@ class Leaving {
 
 bool has_to_go(const api::KafkaCluster& cluster, const api::KafkaCluster& now, const ClusterObserved& observed) {
   const auto& brokers = observed.kafka.brokers;
-  return cluster.replicas < now.replicas ||
-         std::any_of(brokers.begin(), brokers.end(), [&](const metadata::BrokerReport& one) {
+  return cluster.replicas < now.replicas || std::ranges::any_of(brokers, [&](const metadata::BrokerReport& one) {
            return one.id.value() >= now.replicas || one.decommission;
          });
 }
@@ -215,7 +296,7 @@ std::optional<int32_t> brokers_wanted(const api::KafkaCluster& cluster, const ap
   }
   const auto refuse = [&](const std::string& message) {
     plan.blocked_by.push_back({"ScaleDown", about, message});
-    plan.conditions.push_back({std::string(kReady), ConditionStatus::no, std::string(kCannotScaleDown), message, true});
+    plan.conditions.push_back(stalled(std::string(kCannotScaleDown), message));
     return now.replicas;
   };
   if (cluster.storage.type == api::StorageType::ephemeral && cluster.replicas == 1) {
@@ -236,7 +317,9 @@ std::optional<int32_t> brokers_wanted(const api::KafkaCluster& cluster, const ap
   return refuse(refusal_of(cluster, widest));
 }
 
-bool may_shrink_to(const api::KafkaCluster& smaller, const ClusterObserved& observed) {
+bool may_shrink_to(int32_t brokers, const api::KafkaCluster& cluster, const ClusterObserved& observed) {
+  api::KafkaCluster smaller = cluster;
+  smaller.replicas = brokers;
   const std::string_view own = own_topic_in_the_way(smaller, observed);
   return lack_of_room(smaller, observed).empty() &&
          (own.empty() || own_topic_replicas(smaller, own) <= smaller.replicas);
@@ -258,6 +341,35 @@ void plan_scale(int32_t wanted, const api::KafkaCluster& now, const ClusterObser
   }
   if (highest >= wanted) leaving.go(highest);
   delete_left_claims(now, observed, plan);
+}
+
+int32_t own_topic_replicas(const api::KafkaCluster& cluster, std::string_view topic) {
+  const int32_t usual = desired::replicas_by_default(cluster.replicas);
+  const bool is_like_offsets = topic != kTransactionsTopic;
+  const auto set = cluster.config.find(is_like_offsets ? "offsets.topic.replication.factor"
+                                                       : "transaction.state.log.replication.factor");
+  return set == cluster.config.end() ? usual : leading_number<int32_t>(set->second).value_or(usual);
+}
+
+void plan_own_topics(const api::KafkaCluster& cluster, const api::KafkaCluster& now, const ClusterObserved& observed,
+                     Plan& plan) {
+  if (is_restoring_topics(observed.kafka)) return;
+  // The topics keep their replicas unless the cluster may shrink.
+  const bool is_refused = std::ranges::count(plan.conditions, kCannotScaleDown, &Condition::reason) > 0;
+  const bool may_shrink = observed.widest && !is_refused;
+  if (cluster.replicas < now.replicas && !may_shrink) return;
+  for (const auto& [name, facts] :
+       {std::pair(kOffsetsTopic, &observed.offsets), std::pair(kTransactionsTopic, &observed.transactions),
+        std::pair(kSchemasTopic, &observed.schemas)}) {
+    if (!*facts || !(*facts)->places) continue;
+    const ReplicaPlaces& places = *(*facts)->places;
+    const int32_t wanted = own_topic_replicas(cluster, name);
+    if ((*facts)->replicas == wanted || wanted < 1 || static_cast<size_t>(wanted) > places.brokers.size()) continue;
+    const std::string topic(name);
+    plan.steps.emplace_back(ChangeReplicas{topic, with_replica_count(places, wanted)});
+    plan.notes.push_back({false, "ReplicasChange",
+                          "the replication factor of topic " + topic + " changes to " + std::to_string(wanted)});
+  }
 }
 
 }  // namespace millrace::plan

@@ -1,14 +1,15 @@
-#include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "broker/base/host_port.h"
+#include "broker/base/strings.h"
 #include "operator/api/kafka_cluster_status.h"
 #include "operator/desired/console.h"
 #include "operator/desired/external.h"
 #include "operator/desired/names.h"
+#include "operator/desired/schema_registry.h"
 #include "operator/kube/time.h"
 #include "operator/plan/access/cluster_addresses.h"
 #include "operator/plan/access/cluster_console.h"
-#include "operator/plan/access/cluster_registry.h"
 #include "operator/plan/bucket/cluster_backup.h"
 #include "operator/plan/bucket/cluster_object_storage.h"
 #include "operator/plan/bucket/cluster_restore.h"
@@ -27,10 +28,7 @@ std::vector<api::BrokerStatus> brokers(const api::KafkaCluster& cluster, const C
   std::vector<api::BrokerStatus> result;
   for (const PodFacts& pod : observed.pods) {
     api::BrokerStatus row{.id = pod.ordinal, .pod = pod.name, .ready = pod.is_ready};
-    const auto known =
-        std::find_if(observed.kafka.brokers.begin(), observed.kafka.brokers.end(),
-                     [&](const metadata::BrokerReport& broker) { return broker.id.value() == pod.ordinal; });
-    if (known != observed.kafka.brokers.end()) {
+    if (const metadata::BrokerReport* const known = observed.kafka.find(pod.ordinal)) {
       row.leaders = known->counts.leaders;
       row.partitions = known->counts.replicas;
       if (!known->rack.empty()) row.rack = known->rack;
@@ -55,6 +53,23 @@ api::RolloutStatus rollout(const ClusterObserved& observed, const Plan& plan, co
   return result;
 }
 
+std::optional<api::SchemaRegistryStatus> registry_status(const api::KafkaCluster& cluster,
+                                                         const std::vector<PodFacts>& pods) {
+  const api::ListenerSpec* const listener = desired::registry_listener(cluster);
+  if (listener == nullptr) return std::nullopt;
+  std::string address;
+  for (const PodFacts& pod : pods) {
+    const auto local = pod.local_ports.find(std::string(desired::kRegistryPortName));
+    if (local != pod.local_ports.end()) {
+      address = "127.0.0.1:" + std::to_string(local->second);
+      break;
+    }
+    if (pod.has_schema_registry) address = host_port(desired::registry_host(cluster), cluster.schema_registry->port);
+  }
+  if (address.empty()) return std::nullopt;
+  return api::SchemaRegistryStatus{(listener->tls ? "https://" : "http://") + address, listener->name};
+}
+
 }  // namespace
 
 std::string bootstrap_of(const api::KafkaCluster& cluster, const api::ListenerSpec& listener,
@@ -66,20 +81,16 @@ std::string bootstrap_of(const api::KafkaCluster& cluster, const api::ListenerSp
       local += (local.empty() ? "" : ",") + ("127.0.0.1:" + std::to_string(port->second));
   }
   if (!local.empty() || pods.empty()) return local;
-  return desired::bootstrap_service_name(cluster.name) + "." + cluster.name_space +
-         ".svc:" + std::to_string(listener.port);
+  return desired::bootstrap_host(cluster) + ":" + std::to_string(listener.port);
 }
 
 Json cluster_status(const api::KafkaCluster& cluster, const ClusterObserved& observed, const Plan& plan,
                     const desired::Defaults& defaults) {
   api::KafkaClusterStatus status{.replicas = static_cast<int32_t>(observed.pods.size()), .version = defaults.version};
-  status.ready_replicas =
-      static_cast<int32_t>(std::count_if(observed.pods.begin(), observed.pods.end(),
-                                         [](const PodFacts& pod) { return pod.is_ready && !pod.is_deleting; }));
+  status.ready_replicas = ready_count(observed.pods);
   status.brokers_ready = std::to_string(status.ready_replicas) + "/" + std::to_string(cluster.replicas);
-  for (const auto& [name, value] : desired::selector(cluster.name)) {
-    status.selector.append(status.selector.empty() ? "" : ",").append(name).append("=").append(value);
-  }
+  status.selector =
+      join(desired::selector(cluster.name), ",", [](const auto& label) { return label.first + "=" + label.second; });
   const std::string id =
       observed.kafka.cluster_id.empty() ? cluster.object.text_at({"status", "clusterId"}) : observed.kafka.cluster_id;
   if (!id.empty()) status.cluster_id = id;
