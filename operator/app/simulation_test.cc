@@ -42,6 +42,8 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
         std::string("name: c, annotations: {millrace.dev/paused: '") + (is_paused_ ? "true" : "false") +
             "', millrace.dev/stopped-brokers: '" + stopped_ + "'}",
         "replicas: " + replicas_ + ", storage: {type: persistent-claim, size: 1Gi}, schemaRegistry: {}, " +
+            "objectStorage: {bucket: kafka, region: r, credentials: {type: pod-identity}}, restoreFrom: {optional: "
+            "true}, " +
             "rollout: {canarySeconds: 15}, resources: {limits: {cpu: '" + cpu_ + "'}}, topicNamespaces: [" + tenant_ +
             "], userNamespaces: [" + tenant_ + "], listeners: [{name: plain, port: 9092, type: internal}, " +
             "{name: login, port: 9093, type: internal, authentication: [{type: scram-sha-512}]}]");
@@ -94,6 +96,7 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
 
   void request_new_volume() {
     const std::vector<kube::Object> claims = world_.all("PersistentVolumeClaim");
+    if (claims.empty()) return;
     Json claim = claims.at(below(claims.size())).json();
     log("replace " + claim["metadata"]["name"].dump());
     claim["metadata"]["annotations"]["millrace.dev/replace"] = "true";
@@ -101,7 +104,11 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
   }
 
   void disturb() {
-    const size_t roll = below(104);
+    const size_t roll = below(105);
+    if (roll == 104) {
+      log("all volumes are lost");
+      return world_.lose_all_volumes();
+    }
     if (roll >= 102) return request_new_volume();
     if (roll >= 100) {
       stopped_ = stopped_.empty() ? one_of({"0", "2", "4", "0,1"}) : "";
@@ -214,6 +221,9 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
   }
 
   std::string first_problem() {
+    // A bad spec can keep a lost cluster from starting again. The other resources then wait for it.
+    const kube::Object cluster = world_.all("KafkaCluster").at(0);
+    if (is(cluster, "Stalled") && !is(cluster, "Available")) return "";
     std::vector<std::string> kinds{"KafkaCluster", "KafkaConnect"};
     kinds.insert(kinds.end(), kDependentKinds.begin(), kDependentKinds.end());
     for (const std::string& kind : kinds) {
@@ -222,7 +232,6 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
           return one.key().to_string() + ": " + why + ": " + one.json().value("status", Json()).dump();
       }
     }
-    const kube::Object cluster = world_.all("KafkaCluster").at(0);
     for (const kube::Object& claim : world_.all("PersistentVolumeClaim")) {
       const auto pod = world_.store->get({"Pod", "default", claim.name().substr(std::strlen("data-"))});
       if (pod && pod->is_deleting()) return "pod " + pod->name() + " stays stopped";

@@ -16,6 +16,7 @@
 #include "operator/controller/engine/engine.h"
 #include "operator/controller/kinds/kinds.h"
 #include "operator/desired/desired.h"
+#include "operator/desired/names.h"
 #include "operator/desired/quorum.h"
 #include "operator/kube/kinds.h"
 #include "operator/kube/time.h"
@@ -92,6 +93,20 @@ class World {
     set_up(lives_.at(pod.name()), false);
     ASSERT_TRUE(store->remove(pod.key(), ""));
   }
+  // The brokers then wait without a metadata log, until the operator tells most voters to restore the backup.
+  void lose_all_volumes() {
+    run_pods();
+    if (loss_) return;
+    loss_ = Loss{clock.wall_ms(), {""}};
+    brokers.set_log_lost(true);
+    for (auto& [name, life] : lives_) {
+      if (!life.is_broker) continue;
+      const kube::Object pod = store->get(life.key).value();
+      loss_->earlier_recoveries.insert(pod.annotation(desired::kLogFrom));
+      set_up(life, false);
+      ASSERT_TRUE(store->remove(life.key, "") && store->remove(claim_of(life.key), ""));
+    }
+  }
   static std::string cpu_of(const kube::Object& pod) {
     return kube::Object(pod.json()["spec"]["containers"][0]).text_at({"resources", "limits", "cpu"});
   }
@@ -134,6 +149,35 @@ class World {
     Json published{};
   };
 
+  struct Loss {
+    Timestamp at_ms = 0;
+    std::set<std::string> earlier_recoveries;
+  };
+
+  void restore() {
+    constexpr Timestamp kWorkersWaitMs = 120'000, kDownloadMs = 20'000;
+    const auto restores = [&](const auto& one) {
+      const Life& life = one.second;
+      return life.is_broker && life.is_up && life.ordinal < 3 &&
+             !loss_->earlier_recoveries.contains(store->get(life.key)->annotation(desired::kLogFrom));
+    };
+    if (loss_ && std::ranges::count_if(lives_, restores) >= 2) {
+      for (const auto& [name, life] : lives_) {
+        EXPECT_TRUE(life.is_broker || !life.is_up || clock.wall_ms() - loss_->at_ms >= kWorkersWaitMs)
+            << name << " still runs with the offsets of the lost cluster";
+      }
+      loss_.reset();
+      brokers.set_log_lost(false);
+      restored_ms_ = clock.wall_ms() + kDownloadMs;
+    }
+    metadata::RecoveryReport report{.is_backup_enabled = true};
+    if (clock.wall_ms() < restored_ms_) {
+      report.restore_stage = metadata::RecoveryReport::Stage::downloading;
+      report.restored_backup_id = "backup";
+    }
+    brokers.set_recovery(report);
+  }
+
   void set_up(Life& life, bool is_up) {
     if (std::exchange(life.is_up, is_up) == is_up) return;
     life.since_ms = clock.wall_ms();
@@ -142,6 +186,7 @@ class World {
 
   // Returns whether it was a broker that served.
   bool end(Life& life) {
+    if (loss_) set_up(life, false);
     if (!life.is_up || !life.is_broker) return false;
     EXPECT_TRUE(brokers.holder_of(life.ordinal)) << life.key.name << " was stopped without a permit";
     const bool was_whole = brokers.is_whole();
@@ -155,7 +200,7 @@ class World {
   }
 
   void check_volume(const Life& lost) {
-    if (!lost.is_broker || store->get(claim_of(lost.key))) return;
+    if (!lost.is_broker || loss_ || store->get(claim_of(lost.key))) return;
     EXPECT_FALSE(lost.is_up) << lost.key.name << " lost its volume while it served";
     for (const auto& [name, life] : lives_) {
       EXPECT_TRUE(!life.is_broker || life.is_up || name == lost.key.name)
@@ -198,11 +243,12 @@ class World {
       }
     }
     const std::string since = kube::time_text(life.since_ms);
+    const bool is_ready = life.is_up && !(life.is_broker && loss_);
     Json status;
     status["conditions"].push_back(
-        {{"type", "Ready"}, {"status", life.is_up ? "True" : "False"}, {"lastTransitionTime", since}});
+        {{"type", "Ready"}, {"status", is_ready ? "True" : "False"}, {"lastTransitionTime", since}});
     Json container{
-        {"name", life.is_broker ? "kafka" : "connect"}, {"ready", life.is_up}, {"restartCount", life.restarts}};
+        {"name", life.is_broker ? "kafka" : "connect"}, {"ready", is_ready}, {"restartCount", life.restarts}};
     container["state"]["running"]["startedAt"] = since;
     if (life.restarts > 0) container["lastState"]["terminated"] = life.last_end;
     if (life.cpu == "900") {
@@ -237,15 +283,18 @@ class World {
     for (auto& [name, life] : lives_) {
       if (store->get(life.key)) run(life, is_a_broker_down);
     }
+    restore();
     const bool is_reachable =
         std::ranges::any_of(lives_, [](const auto& one) { return one.second.is_broker && one.second.is_up; });
-    kafka.set_reachable(is_reachable);
+    kafka.set_reachable(is_reachable && !loss_);
     brokers.set_reachable(is_reachable);
   }
 
   const std::unique_ptr<admin::Connector> kafka_connector_ = kafka.connector();
   const std::unique_ptr<admin::ClusterAdminConnector> brokers_connector_ = brokers.connector();
   std::map<std::string, Life> lives_;  // by the name of the pod
+  std::optional<Loss> loss_;
+  Timestamp restored_ms_ = 0;
   std::unique_ptr<controller::Engine> engine_;
 };
 

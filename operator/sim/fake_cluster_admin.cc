@@ -153,6 +153,17 @@ void FakeClusterAdmin::stop_broker(int32_t id) {
   }
 }
 
+void FakeClusterAdmin::set_log_lost(bool is_lost) {
+  set_no_controller(is_lost ? "no broker has a metadata log" : "");
+  MutexLock lock(mutex_);
+  is_log_lost_ = is_lost;
+}
+
+void FakeClusterAdmin::set_recovery(const metadata::RecoveryReport& report) {
+  MutexLock lock(mutex_);
+  recovery_ = report;
+}
+
 void FakeClusterAdmin::sync(int32_t id) {
   MutexLock lock(mutex_);
   for (auto& [name, partition] : partitions_) {

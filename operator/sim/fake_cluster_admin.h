@@ -54,6 +54,8 @@ class FakeClusterAdmin {
   // Sets the reason why there is no controller; "" if there is one. Without a controller, brokers report their last
   // view, and changes fail with timed_out.
   void set_no_controller(const std::string& why);
+  void set_log_lost(bool is_lost);  // while true, the brokers report empty metadata logs
+  void set_recovery(const metadata::RecoveryReport& report);
   // Makes the next call with this name ("may_stop", …) fail once with this error, before or after it takes effect.
   void fail_next(const std::string& call, Error error, bool after_effect = false);
   // Calls `hook` before and after each change, like FakeCluster::on_change().
@@ -123,6 +125,8 @@ class FakeClusterAdmin {
   std::string cluster_id_ GUARDED_BY(mutex_) = "fake";
   int64_t next_epoch_ GUARDED_BY(mutex_) = 1;
   bool reachable_ GUARDED_BY(mutex_) = true;
+  bool is_log_lost_ GUARDED_BY(mutex_) = false;
+  std::optional<metadata::RecoveryReport> recovery_ GUARDED_BY(mutex_);
   std::string no_controller_ GUARDED_BY(mutex_);
   Timestamp no_controller_since_ GUARDED_BY(mutex_) = kNoTimestamp;
   std::map<std::string, Fault> faults_ GUARDED_BY(mutex_);

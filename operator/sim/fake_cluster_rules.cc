@@ -198,6 +198,7 @@ metadata::ClusterReport FakeClusterAdmin::describe() const {
     result.controller = kNoBroker;
     return result;
   }
+  result.recovery = recovery_;
   for (const int32_t id : voters_) {
     const auto found = brokers_.find(id);
     result.voters.push_back({BrokerId(id), found != brokers_.end() && !found->second.fenced});
@@ -212,10 +213,11 @@ Result<rpc::BrokerSelf> FakeClusterAdmin::self_at(const io::Endpoint& address) c
     return Error{Errc::connection_refused, address.to_string()};
   }
   rpc::BrokerSelf result{.id = BrokerId(id), .cluster_id = cluster_id_, .version = "0.1.0", .fenced = false};
-  result.quorum.last = result.quorum.last_term = 1;
+  result.quorum.last = result.quorum.last_term = is_log_lost_ ? 0 : 1;
   result.isolated = !no_controller_.empty();
   result.isolated_since_ms = no_controller_since_;
   result.now_ms = clock_.wall_ms();
+  if (is_log_lost_) return result;
   for (const int32_t voter : voters_) {
     result.quorum.voters.push_back(
         {BrokerId(voter), Uuid::from_random(1, static_cast<uint64_t>(voter) + 1), {"127.0.0.1", rpc_port(voter)}});
