@@ -29,7 +29,7 @@ struct ModelRegistry {
 
   Json answer(const std::string& method, const std::vector<std::string_view>& path, const Json& body) {
     std::vector<Json>& versions = subjects[std::string(path.at(2))];
-    const Json missing{{"error_code", 40401}, {"message", ""}};
+    Json missing{{"error_code", 40401}, {"message", ""}};
     if (method == "DELETE") {
       ++writes;
       return std::exchange(versions, {}).empty() ? missing : Json::array();

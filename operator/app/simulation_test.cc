@@ -192,7 +192,8 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
     if (kind == "KafkaCluster" || kind == "KafkaConnect") {
       const std::string prefix = one.name() + "-";
       matches = spec["replicas"] == std::ranges::count_if(world_.all("Pod"), [&](const kube::Object& pod) {
-                  return pod.name().starts_with(prefix) && World::cpu_of(pod) == spec["resources"]["limits"]["cpu"];
+                  return pod.name().starts_with(prefix) &&
+                         World::cpu_of(pod) == one.text_at({"spec", "resources", "limits", "cpu"});
                 });
     } else if (kind == "KafkaTopic") {
       const auto topic = world_.kafka.topic(spec["topicName"]);
@@ -215,7 +216,7 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
     } else {
       const auto sink = world_.workers.sinks.find(one.name());
       matches = sink != world_.workers.sinks.end() && sink->second.config["topics"] == spec["config"]["topics"] &&
-                to_lower(sink->second.state) == spec["state"];
+                to_lower(sink->second.state) == one.text_at({"spec", "state"});
     }
     return matches ? "" : "it is ready, but not as specified";
   }

@@ -150,7 +150,7 @@ Status read_subject(Pass& pass, const api::KafkaSchema& schema, SchemaObserved& 
     const std::string why = why_subject_is_refused(*pass.cluster->spec, schema.name_space, target, owner);
     if (!why.empty()) {
       observed.references =
-          plan::stalled("NameNotAllowed", "the schema cannot reference subject " + target + ": " + why);
+          plan::stalled("NameNotAllowed", ("the schema cannot reference subject " + target).append(": ").append(why));
       return ok();
     }
     observed.definition.references.push_back({one.name, one.subject, one.version.value_or(registry::kLatest)});

@@ -172,16 +172,15 @@ void report_broker_maintenance(const api::KafkaCluster& now, const ClusterObserv
           annotation + " must list different broker IDs below spec.replicas, such as 0,2. Other entries have no effect",
           plan);
     }
+    const std::string demoted = " leads only partitions that no other broker can lead, because of " + annotation;
+    const std::string stopped = " stays stopped while " + annotation + " lists it";
     for (const int32_t id : ids) {
-      const std::string broker = name_of(BrokerId{id});
       const PodFacts* const pod = observed.find_pod(id);
       if (name == desired::kDemotedBrokers) {
-        warn("BrokerDemoted", broker + " leads only partitions that no other broker can lead, because of " + annotation,
-             plan);
+        warn("BrokerDemoted", name_of(BrokerId{id}) + demoted, plan);
       } else if (pod != nullptr && is_stopped(*pod) &&
                  (ready.reason == "BrokersNotReady" || ready.reason == "BrokerStopped")) {
-        ready = stalled("BrokerStopped",
-                        ready.message + "; " + broker + " stays stopped while " + annotation + " lists it");
+        ready = stalled("BrokerStopped", ready.message.append("; ").append(name_of(BrokerId{id})).append(stopped));
       }
     }
   }
