@@ -74,7 +74,7 @@ spec:
                 - {rule: "self.type == 'persistent-claim' || !has(self.autoGrow)", message: "autoGrow needs type persistent-claim"}
                 properties:
                   type: {type: string, enum: [persistent-claim, ephemeral], description: "Type of storage. You cannot change it later.\n- `persistent-claim` gives each broker a PersistentVolumeClaim that outlives its pod.\n- `ephemeral` deletes a broker's data together with its pod."}
-                  size: {type: string, maxLength: 20, pattern: '^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$', description: "Size of each broker's volume, such as `10Gi`. You can increase it later if the StorageClass allows volume expansion, but volumes cannot shrink."}
+                  size: {type: string, maxLength: 20, pattern: '^[0-9]+(\.[0-9]+)?(k|M|G|T|P|Ki|Mi|Gi|Ti|Pi)?$', description: "Size of each broker's volume, such as `10Gi`. You can increase it later if the StorageClass allows volume expansion, but a smaller size applies only to volumes that you replace."}
                   autoGrow:
                     description: "Expands the volumes of all brokers automatically before any of them fills up. The operator does not modify `storage.size`. This field has no effect with `millrace local`."
                     type: object

@@ -185,7 +185,7 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
     const Json spec = one.json()["spec"];
     const std::string kind = one.kind();
     const std::string reason = one.condition("Ready") == nullptr ? "" : one.condition("Ready")->value("reason", "");
-    // Such a schema waits for a subject that nobody has declared.
+    // A schema may wait for ever if it references a subject that has no KafkaSchema.
     if (is(one, "Stalled") || reason == "WaitingForReference") return "";
     if (!is(one, "Ready")) return "it is not ready";
     bool matches = true;

@@ -265,7 +265,7 @@ void Engine::work_on_resource(const kube::ObjectKey& key) {
   }
   const Error& error = next.error();
   if (error.code == Errc::conflict || error.code == Errc::shutting_down) {
-    passes.ok.add();  // Somebody else has changed the object, or the operator is stopping.
+    passes.ok.add();  // A concurrent change of the object, or a shutdown, is not counted as a failure.
   } else if (is_spec_error(error.code)) {
     passes.invalid.add();
     kLog.info("specification rejected", {{"object", key.to_string()}, {"error", error.to_string()}});

@@ -45,7 +45,7 @@ struct MirrorMemory {
 
 struct MirrorObserved {
   std::string too_old;                       // why the brokers have no mirrors at all
-  std::optional<plan::MirrorReport> report;  // of the mirror with this name, whoever owns it
+  std::optional<plan::MirrorReport> report;  // of the mirror with this name, even if it has another owner
   MirrorDefinition wanted;
   std::optional<plan::Condition> trouble;  // why there is no definition
   MirrorMemory& memory;                    // Only steps change it.

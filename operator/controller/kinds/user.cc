@@ -142,7 +142,7 @@ Status observe_login(Pass& pass, bool is_foreign, UserObserved& observed) {
   const api::KafkaUser& user = observed.user;
   const api::KafkaCluster& cluster = *pass.cluster->spec;
   // A user that precedes the restore could take the name from another namespace, and would not own its restored ACLs.
-  // Super users do not wait, so that somebody can log in to list the backups.
+  // Super users do not wait, so that an administrator can log in to list the backups.
   if (plan::awaits_restore(cluster) && std::ranges::count(cluster.authorization.super_users, user.username) == 0) {
     observed.obstacle =
         plan::waiting("ClusterRestoring", "KafkaCluster " + cluster.name + " is being restored from a backup");
