@@ -31,9 +31,8 @@ class ClusterAdmin {
   // metadata::ClusterReport::no_controller then has the reason.
   virtual Result<metadata::ClusterReport> describe() = 0;
   // Asks all addresses in parallel, including brokers without a controller. The results are in the order of
-  // addresses().
+  // ClusterAdminOptions::brokers.
   virtual std::vector<Result<rpc::BrokerSelf>> ask_each() = 0;
-  virtual const std::vector<io::Endpoint>& addresses() const = 0;
 
   // When the holder of a permit asks again, the permit is extended. `ttl` is at most an hour.
   virtual Result<metadata::MayStopReply> may_stop(const metadata::MayStop& question) = 0;

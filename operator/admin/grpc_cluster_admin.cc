@@ -38,8 +38,6 @@ class GrpcClusterAdmin final : public ClusterAdmin {
     }
   }
 
-  const std::vector<io::Endpoint>& addresses() const override { return options_.brokers; }
-
   Result<metadata::ClusterReport> describe() override;
   std::vector<Result<rpc::BrokerSelf>> ask_each() override;
 

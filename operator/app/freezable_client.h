@@ -46,16 +46,9 @@ class FreezableClient final : public kube::Client {
   Result<Object> apply(const Object& object, std::string_view manager) override {
     return is_frozen_ ? refusal() : below_.apply(object, manager);
   }
-  Status remove(const Key& key, std::string_view uid) override {
-    return is_frozen_ ? refusal() : below_.remove(key, uid);
+  Status remove_with(const Key& key, const kube::Removal& how) override {
+    return is_frozen_ ? refusal() : below_.remove_with(key, how);
   }
-  Status remove_unchanged(const Key& key, std::string_view uid, std::string_view version) override {
-    return is_frozen_ ? refusal() : below_.remove_unchanged(key, uid, version);
-  }
-  Status remove_alone(const Key& key, std::string_view uid) override {
-    return is_frozen_ ? refusal() : below_.remove_alone(key, uid);
-  }
-  Status kill(const Key& pod, std::string_view uid) override { return is_frozen_ ? refusal() : below_.kill(pod, uid); }
   Status evict(const Key& pod, std::string_view uid) override {
     return is_frozen_ ? refusal() : below_.evict(pod, uid);
   }

@@ -36,6 +36,17 @@ class Watch {
   virtual ~Watch() = default;
 };
 
+// How an object is deleted. If it does not have the `uid` or the `version`, the deletion fails with conflict.
+struct Removal {
+  std::string_view uid{};      // "": any
+  std::string_view version{};  // its resourceVersion; "": any
+  bool keeps_owned = false;    // The objects that it owns stay, and lose their owner reference.
+  bool is_urgent = false;      // A pod gets a grace period of one second, even if its deletion is under way.
+};
+
+// Treats not_found as success, for a deletion.
+inline Status unless_gone(Status status) { return !status && status.error().code == Errc::not_found ? ok() : status; }
+
 inline constexpr std::string_view kFieldManager = "millrace-operator";
 
 // The API server as the operator uses it: get, list, watch, server-side apply, and status updates with optimistic
@@ -77,15 +88,9 @@ class Client {
   // Server-side apply. Sets the fields in `object`, removes fields that `manager` applied before and that `object` no
   // longer has, and keeps all others. Creates the object if it does not exist. Writes nothing if nothing changes.
   virtual Result<Object> apply(const Object& object, std::string_view manager) = 0;
-  // Deletes the object and everything that it owns. An object with finalizers is only marked as being deleted. If `uid`
-  // is not empty, it must be the object's uid (otherwise: conflict).
-  virtual Status remove(const ObjectKey& key, std::string_view uid) = 0;
-  // Like remove(), but only while the object still has this resourceVersion (otherwise: conflict).
-  virtual Status remove_unchanged(const ObjectKey& key, std::string_view uid, std::string_view version) = 0;
-  // Like remove(), but keeps the objects that this object owns and removes their owner reference.
-  virtual Status remove_alone(const ObjectKey& key, std::string_view uid) = 0;
-  // Deletes a pod like remove(), with a grace period of one second. That also shortens a deletion that is under way.
-  virtual Status kill(const ObjectKey& pod, std::string_view uid) = 0;
+  // Deletes the object and everything that it owns. An object with finalizers is only marked as being deleted.
+  virtual Status remove_with(const ObjectKey& key, const Removal& how) = 0;
+  Status remove(const ObjectKey& key, std::string_view uid) { return remove_with(key, {.uid = uid}); }
   // Deletes a pod like remove(), unless a disruption budget forbids it. Error: overloaded; context names the budget.
   virtual Status evict(const ObjectKey& pod, std::string_view uid) = 0;
   // Reports every existing object as added, and then each change, in order for each object. An event may show an

@@ -79,7 +79,7 @@ Pods::Life& Pods::life_of(const Object& pod) {
 
 Status Pods::care_for(const Object& pod) {
   Life& life = life_of(pod);
-  if (pod.number_at({"metadata", "deletionGracePeriodSeconds"}) == 1) {  // see kube::Client::kill()
+  if (pod.number_at({"metadata", "deletionGracePeriodSeconds"}) == 1) {  // see kube::Removal::is_urgent
     life.grace = std::chrono::seconds(1);
     life.kill_after = std::min(life.kill_after, options_.clock->now() + life.grace);
   }

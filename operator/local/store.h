@@ -65,10 +65,7 @@ class Store final : public kube::Client {
   Status scale(const Object& object, int32_t replicas) override;
   // Lists are replaced as a whole, except finalizers and ownerReferences, which are merged.
   Result<Object> apply(const Object& object, std::string_view manager) override;
-  Status remove(const ObjectKey& key, std::string_view uid) override { return remove_unchanged(key, uid, ""); }
-  Status remove_unchanged(const ObjectKey& key, std::string_view uid, std::string_view version) override;
-  Status remove_alone(const ObjectKey& key, std::string_view uid) override;
-  Status kill(const ObjectKey& pod, std::string_view uid) override;
+  Status remove_with(const ObjectKey& key, const kube::Removal& how) override;
   // Disruption budgets do not apply on the local backend.
   Status evict(const ObjectKey& pod, std::string_view uid) override { return remove(pod, uid); }
   Result<std::unique_ptr<kube::Watch>> watch(const kube::WatchScope& scope,
@@ -98,6 +95,7 @@ class Store final : public kube::Client {
   Status forget_old_events() REQUIRES(mutex_);
   Result<Object> replace_locked(const StoredObject& before, const Object& wanted, StoredObject::Applied applied)
       REQUIRES(mutex_);
+  Status release_owned(const ObjectKey& key);
   Status end(const ObjectKey& key) REQUIRES(mutex_);  // deletes the object, or marks it as being deleted
   Status drop(const ObjectKey& key) REQUIRES(mutex_);
   Status collect_garbage() REQUIRES(mutex_);

@@ -159,7 +159,8 @@ Result<Object> Store::apply(const Object& given, std::string_view manager) {
   return replace_locked(before, merged(before, as_applied(object), manager), std::move(applied));
 }
 
-Status Store::remove_unchanged(const ObjectKey& given, std::string_view uid, std::string_view version) {
+Status Store::remove_with(const ObjectKey& given, const kube::Removal& how) {
+  if (how.keeps_owned) TRY(release_owned(given));
   ObjectKey key = given;
   if (key.name_space.empty()) key.name_space = kDefaultNamespace;
   const MutexLock lock(mutex_);
@@ -167,25 +168,18 @@ Status Store::remove_unchanged(const ObjectKey& given, std::string_view uid, std
   const auto found = objects_.find(key);
   if (found == objects_.end()) return Error{Errc::not_found, key.to_string()};
   const Object& present = found->second.object;
-  const bool is_other = !uid.empty() && present.uid() != uid;
-  const bool is_changed = !version.empty() && present.resource_version() != version;
+  const bool is_other = !how.uid.empty() && present.uid() != how.uid;
+  const bool is_changed = !how.version.empty() && present.resource_version() != how.version;
   if (is_other || is_changed) return Error{Errc::conflict, key.to_string()};
-  return end(key);
-}
-
-Status Store::kill(const ObjectKey& pod, std::string_view uid) {
-  TRY(remove(pod, uid));
-  const MutexLock lock(mutex_);
-  TRY_ASSIGN(const auto changing, begin_change());
-  const auto found = objects_.find(pod);
-  if (found == objects_.end() || !found->second.object.is_deleting()) return ok();
-  Json marked = found->second.object.json();
+  TRY(end(key));
+  if (!how.is_urgent || !objects_.contains(key)) return ok();
+  Json marked = objects_.at(key).object.json();
   marked["metadata"]["deletionGracePeriodSeconds"] = 1;
-  TRY(put({.object = Object(std::move(marked)), .applied = found->second.applied}, Change::modified));
+  TRY(put({.object = Object(std::move(marked)), .applied = objects_.at(key).applied}, Change::modified));
   return ok();
 }
 
-Status Store::remove_alone(const ObjectKey& key, std::string_view uid) {
+Status Store::release_owned(const ObjectKey& key) {
   TRY_ASSIGN(const Object owner, get(key));
   for (const kube::Kind& kind : kube::all_kinds()) {
     TRY_ASSIGN(const std::vector<Object> objects, list(kind.name, owner.name_space(), {}));
@@ -196,7 +190,7 @@ Status Store::remove_alone(const ObjectKey& key, std::string_view uid) {
       TRY(update(Object(std::move(freed))));
     }
   }
-  return remove(key, uid);
+  return ok();
 }
 
 Status Store::end(const ObjectKey& key) {

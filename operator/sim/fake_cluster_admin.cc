@@ -25,8 +25,6 @@ class FakeClusterAdmin::FakeClient final : public ClusterAdmin {
     return result;
   }
 
-  const std::vector<io::Endpoint>& addresses() const override { return options_.brokers; }
-
   Result<metadata::MayStopReply> may_stop(const metadata::MayStop& question) override {
     MutexLock lock(cluster_.mutex_);
     TRY(cluster_.begin_change("may_stop"));

@@ -186,26 +186,11 @@ Status FaultyClient::scale(const Object& object, int32_t replicas) {
 Result<Object> FaultyClient::apply(const Object& object, std::string_view manager) {
   return write<Result<Object>>([&] { return below_.apply(object, manager); });
 }
-Status FaultyClient::remove(const ObjectKey& key, std::string_view uid) {
+Status FaultyClient::remove_with(const ObjectKey& key, const Removal& how) {
   return write<Status>([&] {
-    if (on_remove_) on_remove_(key);
-    return below_.remove(key, uid);
+    if (on_remove_ && !how.keeps_owned && !how.is_urgent) on_remove_(key);
+    return below_.remove_with(key, how);
   });
-}
-
-Status FaultyClient::remove_unchanged(const ObjectKey& key, std::string_view uid, std::string_view version) {
-  return write<Status>([&] {
-    if (on_remove_) on_remove_(key);
-    return below_.remove_unchanged(key, uid, version);
-  });
-}
-
-Status FaultyClient::remove_alone(const ObjectKey& key, std::string_view uid) {
-  return write<Status>([&] { return below_.remove_alone(key, uid); });
-}
-
-Status FaultyClient::kill(const ObjectKey& pod, std::string_view uid) {
-  return write<Status>([&] { return below_.kill(pod, uid); });
 }
 
 Status FaultyClient::evict(const ObjectKey& pod, std::string_view uid) {

@@ -62,10 +62,7 @@ class FaultyClient final : public Client {
   Result<Object> update_status(const Object& object) override;
   Status scale(const Object& object, int32_t replicas) override;
   Result<Object> apply(const Object& object, std::string_view manager) override;
-  Status remove(const ObjectKey& key, std::string_view uid) override;
-  Status remove_unchanged(const ObjectKey& key, std::string_view uid, std::string_view version) override;
-  Status remove_alone(const ObjectKey& key, std::string_view uid) override;
-  Status kill(const ObjectKey& pod, std::string_view uid) override;
+  Status remove_with(const ObjectKey& key, const Removal& how) override;
   Status evict(const ObjectKey& pod, std::string_view uid) override;
   Result<std::unique_ptr<Watch>> watch(const WatchScope& scope,
                                        std::function<void(const WatchEvent&)> handler) override;

@@ -30,7 +30,6 @@ class SimAdmin final : public admin::ClusterAdmin {
  public:
   SimAdmin(Cluster& cluster, admin::ClusterAdminOptions options) : cluster_(cluster), options_(std::move(options)) {}
 
-  const std::vector<io::Endpoint>& addresses() const override { return options_.brokers; }
   std::vector<Result<rpc::BrokerSelf>> ask_each() override {
     std::vector<Result<rpc::BrokerSelf>> answers;
     for (const io::Endpoint& at : options_.brokers) {

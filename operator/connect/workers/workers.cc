@@ -158,8 +158,8 @@ class Workers::Planner {
     for (const kube::Object& pod : seen_.pods) {
       if (pod.number_at({"metadata", "deletionGracePeriodSeconds"}) == 1) continue;
       steps_.emplace_back(plan::Call{"kill pod " + pod.name(), [pod](const plan::Clients& clients, kube::Object&) {
-                                       Status killed = clients.kube.kill(pod.key(), pod.uid());
-                                       return !killed && killed.error().code == Errc::not_found ? ok() : killed;
+                                       return kube::unless_gone(
+                                           clients.kube.remove_with(pod.key(), {.uid = pod.uid(), .is_urgent = true}));
                                      }});
       is_final_ = true;
     }
@@ -324,9 +324,8 @@ class Workers::Planner {
         continue;
       }
       steps_.emplace_back(plan::Call{what, [key, evicts, uid = pod->uid](const plan::Clients& clients, kube::Object&) {
-                                       Status ended =
-                                           evicts ? clients.kube.evict(key, uid) : clients.kube.remove(key, uid);
-                                       return !ended && ended.error().code == Errc::not_found ? ok() : ended;
+                                       return kube::unless_gone(evicts ? clients.kube.evict(key, uid)
+                                                                       : clients.kube.remove(key, uid));
                                      }});
       const char* const why = pod->credentials == credentials
                                   ? " restarts with a new pod template"

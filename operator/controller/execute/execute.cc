@@ -39,14 +39,14 @@ class Executor {
     return ok();
   }
   Status operator()(const plan::DeleteObject& step) {
-    return unless_so(clients_.kube.remove(step.key, step.uid), Errc::not_found);
+    return kube::unless_gone(clients_.kube.remove(step.key, step.uid));
   }
   Status operator()(const plan::RestartPod& step) {
     TRY(check_claim(step));
     const kube::ObjectKey pod{"Pod", object_.name_space(), step.name};
     const bool is_bound = step.is_ready && !(step.passes_own_budget && has_only_own_budget(pod));
-    if (!is_bound) return unless_so(clients_.kube.remove(pod, step.uid), Errc::not_found);
-    Status evicted = unless_so(clients_.kube.evict(pod, step.uid), Errc::not_found);
+    if (!is_bound) return kube::unless_gone(clients_.kube.remove(pod, step.uid));
+    Status evicted = kube::unless_gone(clients_.kube.evict(pod, step.uid));
     // The API server refuses with `overloaded` for one disruption budget, and with `io` for several.
     const bool is_refused = !evicted && (evicted.error().code == Errc::overloaded || evicted.error().code == Errc::io);
     if (!is_refused) return evicted;
@@ -129,7 +129,7 @@ class Executor {
     return ok();
   }
   Status operator()(const plan::ReplaceSet& step) {
-    TRY(unless_so(clients_.kube.remove_alone(step.set.key(), step.uid), Errc::not_found));
+    TRY(kube::unless_gone(clients_.kube.remove_with(step.set.key(), {.uid = step.uid, .keeps_owned = true})));
     if (clients_.kube.get(step.set.key())) {
       return Error{Errc::conflict, step.set.key().to_string() + " has not released its pods yet"};
     }
@@ -143,18 +143,18 @@ class Executor {
   }
   Status operator()(const plan::DeleteClaim& step) {
     const kube::ObjectKey claim{"PersistentVolumeClaim", object_.name_space(), step.name};
-    return unless_so(clients_.kube.remove_unchanged(claim, step.uid, step.version), Errc::not_found);
+    return kube::unless_gone(clients_.kube.remove_with(claim, {.uid = step.uid, .version = step.version}));
   }
   Status operator()(const plan::ReplaceVolume& step) {
     TRY_ASSIGN(const kube::Object pod, clients_.kube.get({"Pod", object_.name_space(), step.pod}));
     const bool is_waiting = pod.uid() == step.pod_uid && pod.text_at({"spec", "nodeName"}).empty();
     if (!is_waiting) return Error{Errc::conflict, "pod " + step.pod + " has found a node"};
     const kube::ObjectKey claim{"PersistentVolumeClaim", object_.name_space(), step.claim};
-    TRY(unless_so(clients_.kube.remove(claim, step.claim_uid), Errc::not_found));
+    TRY(kube::unless_gone(clients_.kube.remove(claim, step.claim_uid)));
     // The node may have returned in between. The kubelet starts no pod whose claim is being deleted.
     const Result<kube::Object> now = clients_.kube.get(pod.key());
     if (!now || now->uid() != step.pod_uid || now->text_at({"spec", "nodeName"}).empty()) return ok();
-    return unless_so(clients_.kube.remove(pod.key(), step.pod_uid), Errc::not_found);
+    return kube::unless_gone(clients_.kube.remove(pod.key(), step.pod_uid));
   }
   Status operator()(const plan::ScaleCluster& step) { return clients_.kube.scale(object_, step.replicas); }
   Status operator()(const plan::Call& step) { return step.make(clients_, object_); }

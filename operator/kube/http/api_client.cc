@@ -162,13 +162,14 @@ Result<Object> ApiClient::apply(const Object& object, std::string_view manager) 
                   object.key().to_string());
 }
 
-Status ApiClient::end(const ObjectKey& key, std::string_view uid, std::string_view version, const char* propagation,
-                      std::optional<int> grace_seconds) {
+Status ApiClient::remove_with(const ObjectKey& key, const kube::Removal& how) {
   TRY_ASSIGN(const kube::Kind* const kind, kind_of(key.kind));
-  Json options{{"apiVersion", "v1"}, {"kind", "DeleteOptions"}, {"propagationPolicy", propagation}};
-  if (grace_seconds) options["gracePeriodSeconds"] = *grace_seconds;
-  if (!uid.empty()) options["preconditions"]["uid"] = std::string(uid);
-  if (!version.empty()) options["preconditions"]["resourceVersion"] = std::string(version);
+  Json options{{"apiVersion", "v1"},
+               {"kind", "DeleteOptions"},
+               {"propagationPolicy", how.keeps_owned ? "Orphan" : "Background"}};
+  if (how.is_urgent) options["gracePeriodSeconds"] = 1;
+  if (!how.uid.empty()) options["preconditions"]["uid"] = std::string(how.uid);
+  if (!how.version.empty()) options["preconditions"]["resourceVersion"] = std::string(how.version);
   TRY(exchange({.method = "DELETE", .target = path_of(*kind, key.name_space, key.name), .body = options.dump()},
                key.to_string()));
   return ok();

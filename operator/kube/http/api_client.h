@@ -46,12 +46,7 @@ class ApiClient final : public kube::Client {
   Result<kube::Object> update_status(const kube::Object& object) override;
   Status scale(const kube::Object& object, int32_t replicas) override;
   Result<kube::Object> apply(const kube::Object& object, std::string_view manager) override;
-  Status remove(const kube::ObjectKey& key, std::string_view uid) override { return end(key, uid, "", "Background"); }
-  Status remove_unchanged(const kube::ObjectKey& key, std::string_view uid, std::string_view version) override {
-    return end(key, uid, version, "Background");
-  }
-  Status remove_alone(const kube::ObjectKey& key, std::string_view uid) override { return end(key, uid, "", "Orphan"); }
-  Status kill(const kube::ObjectKey& pod, std::string_view uid) override { return end(pod, uid, "", "Background", 1); }
+  Status remove_with(const kube::ObjectKey& key, const kube::Removal& how) override;
   Status evict(const kube::ObjectKey& pod, std::string_view uid) override;
   // Lists the existing objects before it returns. It therefore fails if the kind is unknown, or if permission to list
   // it is missing.
@@ -76,8 +71,6 @@ class ApiClient final : public kube::Client {
     std::string resource_version;  // of the list
   };
 
-  Status end(const kube::ObjectKey& key, std::string_view uid, std::string_view version, const char* propagation,
-             std::optional<int> grace_seconds = {});
   Result<kube::Object> exchange(const HttpRequest& request, const std::string& about);
   // `query` selects objects, such as "labelSelector=a%3Db".
   Result<Listed> list_all(const kube::Kind& kind, std::string_view name_space, const std::string& query);

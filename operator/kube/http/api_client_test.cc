@@ -207,7 +207,7 @@ TEST_F(ApiClientTest, writes_say_who_applies_and_which_object_is_meant) {
   EXPECT_EQ(asked(2).method + " " + asked(2).path, "POST " + std::string(kTopics));
   ASSERT_TRUE(client_->remove({"KafkaTopic", "shop", "a"}, "u1").has_value());
   EXPECT_EQ(Json::parse(asked(3).body)["preconditions"], Json({{"uid", "u1"}}));
-  ASSERT_TRUE(client_->remove_unchanged({"KafkaTopic", "shop", "a"}, "u1", "7").has_value());
+  ASSERT_TRUE(client_->remove_with({"KafkaTopic", "shop", "a"}, {.uid = "u1", .version = "7"}).has_value());
   EXPECT_EQ(Json::parse(asked(4).body)["preconditions"], Json({{"uid", "u1"}, {"resourceVersion", "7"}}));
 }
 
