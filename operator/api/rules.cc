@@ -98,8 +98,7 @@ void check_cluster(const kube::Object& after, const kube::Object* before, std::v
   }
   std::set<std::string> names;
   std::set<int64_t> ports{9091, 9404};  // gRPC and HTTP ports of the brokers
-  const Json& listeners =
-      after.json().at("spec").contains("listeners") ? after.json()["spec"]["listeners"] : Json::array();
+  const Json& listeners = after.at({"spec", "listeners"});
   for (size_t i = 0; i < listeners.size(); ++i) {
     const std::string at = "/spec/listeners/" + std::to_string(i);
     const auto name = listeners[i]["name"].get<std::string>();
@@ -143,9 +142,9 @@ void check_topic(const kube::Object& after, const kube::Object* before, std::vec
 }
 
 void check_config(const kube::Object& after, const std::string& field, std::vector<Problem>& problems) {
-  const Json& spec = after.json().at("spec");
-  if (!spec.contains(field) || !spec[field].is_object()) return;
-  for (const auto& [name, value] : spec[field].items()) {
+  const Json& config = after.at({"spec", field});
+  if (!config.is_object()) return;
+  for (const auto& [name, value] : config.items()) {
     if (value.is_object() || value.is_array() || value.is_null()) {
       problems.push_back(
           {std::string("/spec/").append(field).append("/").append(name), "must be a number, a string, true or false"});
@@ -172,9 +171,8 @@ void check_connect(const kube::Object& after, const kube::Object* before, std::v
   check_name_for_services(after, problems);
   check_config(after, "config", problems);
   for (const std::string list : {"plugins", "secrets"}) {
-    if (!after.has({"spec", list})) continue;
     std::set<std::string> names;
-    for (const Json& item : after.json()["spec"][list]) {
+    for (const Json& item : after.at({"spec", list})) {
       const std::string name = item.value("name", "");
       if (!names.insert(name).second) problems.push_back({"/spec/" + list, "has the name " + name + " twice"});
     }

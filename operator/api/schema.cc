@@ -21,10 +21,7 @@ const std::regex& compiled(const std::string& pattern) {
 
 constexpr std::string_view kAnything = "x-kubernetes-preserve-unknown-fields";
 
-bool flag(const Json& schema, std::string_view name) {
-  const auto found = schema.find(name);
-  return found != schema.end() && found->is_boolean() && found->get<bool>();
-}
+bool flag(const Json& schema, std::string_view name) { return kube::value_at(schema, {name}) == true; }
 
 std::string type_of(const Json& value) {
   if (value.is_number_integer()) return "integer";
@@ -89,13 +86,10 @@ class Checker {
   }
 
   void check_object_fields(const Json& value, const Json& schema, const std::string& at) {
-    static const Json none = Json::object();
-    const Json& properties = schema.contains("properties") ? schema["properties"] : none;
-    if (schema.contains("required")) {
-      for (const Json& name : schema["required"]) {
-        const auto found = value.find(name.get_ref<const std::string&>());
-        if (found == value.end() || found->is_null()) report(at + "/" + name.get<std::string>(), "is missing");
-      }
+    const Json& properties = kube::value_at(schema, {"properties"});
+    for (const Json& required : kube::value_at(schema, {"required"})) {
+      const auto& name = required.get_ref<const std::string&>();
+      if (kube::value_at(value, {name}).is_null()) report(std::string(at).append("/").append(name), "is missing");
     }
     for (const auto& [name, member] : value.items()) {
       const std::string below = std::string(at).append("/").append(name);
@@ -135,12 +129,8 @@ class Checker {
 
   void check_integer(int64_t value, const Json& schema, const std::string& at) {
     const bool is_int32 = schema.contains("format") && schema["format"] == "int32";
-    const int64_t min = schema.contains("minimum") ? schema["minimum"].get<int64_t>()
-                        : is_int32                 ? INT32_MIN
-                                                   : INT64_MIN;
-    const int64_t max = schema.contains("maximum") ? schema["maximum"].get<int64_t>()
-                        : is_int32                 ? INT32_MAX
-                                                   : INT64_MAX;
+    const int64_t min = kube::number_at(schema, {"minimum"}, is_int32 ? INT32_MIN : INT64_MIN);
+    const int64_t max = kube::number_at(schema, {"maximum"}, is_int32 ? INT32_MAX : INT64_MAX);
     if (value < min) report(at, "must be at least " + std::to_string(min));
     if (value > max) report(at, "must be at most " + std::to_string(max));
   }

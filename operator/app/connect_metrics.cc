@@ -14,9 +14,7 @@ std::vector<kube::Object> reported_resources(const std::vector<kube::Object>& al
   std::vector<kube::Object> chosen;
   for (const bool wants_ready : {false, true}) {
     for (const kube::Object& one : all) {
-      const kube::Json* const ready = one.condition("Ready");
-      const bool is_ready = ready != nullptr && ready->value("status", "") == "True";
-      if (one.kind() == kind && is_ready == wants_ready && chosen.size() < max) chosen.push_back(one);
+      if (one.kind() == kind && one.is_ready() == wants_ready && chosen.size() < max) chosen.push_back(one);
     }
   }
   return chosen;

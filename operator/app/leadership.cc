@@ -38,10 +38,8 @@ Result<std::optional<Object>> Leadership::read(Needed& lease) {
 }
 
 bool Leadership::belongs_to_others(const Object& lease) const {
-  const Json& metadata = lease.json().at("metadata");
-  if (holder_of(lease) == options_.self || !metadata.contains("ownerReferences")) return false;
-  const Json& owners = metadata["ownerReferences"];
-  return !owners.empty() && owners[0].value("name", "") != options_.deployment;
+  const Json& owners = lease.at({"metadata", "ownerReferences"});
+  return holder_of(lease) != options_.self && !owners.empty() && owners[0].value("name", "") != options_.deployment;
 }
 
 Result<bool> Leadership::step() {

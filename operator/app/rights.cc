@@ -60,7 +60,7 @@ Review review_by(kube::Client& kube) {
                       {"kind", "SelfSubjectAccessReview"},
                       {"spec", {{"resourceAttributes", attributes}}}};
     TRY_ASSIGN(const kube::Object answer, kube.create(kube::Object(review)));
-    return answer.has({"status", "allowed"}) && answer.json()["status"]["allowed"] == true;
+    return answer.at({"status", "allowed"}) == true;
   };
 }
 

@@ -20,9 +20,8 @@ void add_conditions(StatusPage& page, const kube::Object& resource) {
              {{"kind", resource.kind()}, {"condition", type}, {"status", status}, {"reason", reason}});
   };
   if (resource.condition("Ready") == nullptr) add("Ready", "Unknown", "NotReconciled");
-  if (!resource.has({"status", "conditions"})) return;
   std::set<std::string> types{"Ready"};
-  for (const kube::Json& json : resource.json()["status"]["conditions"]) {
+  for (const kube::Json& json : resource.at({"status", "conditions"})) {
     if (!json.is_object()) continue;
     const kube::Object one(json);
     const std::string type = one.text_at({"type"});
@@ -33,9 +32,8 @@ void add_conditions(StatusPage& page, const kube::Object& resource) {
 
 double last_crash_seconds(const kube::Object& cluster) {
   Timestamp last = 0;
-  if (!cluster.has({"status", "brokers"})) return 0;
-  for (const kube::Json& broker : cluster.json()["status"]["brokers"]) {
-    last = std::max(last, kube::time_of(kube::Object(broker).text_at({"lastCrash", "time"})).value_or(0));
+  for (const kube::Json& broker : cluster.at({"status", "brokers"})) {
+    last = std::max(last, kube::time_of(kube::text_at(broker, {"lastCrash", "time"})).value_or(0));
   }
   return static_cast<double>(last) / 1000;
 }

@@ -20,38 +20,40 @@ Result<Object> Object::parse(std::string_view text) {
 // Values from outside may contain invalid UTF-8. Replace it instead of throwing.
 std::string Object::to_text() const { return json_->dump(2, ' ', false, Json::error_handler_t::replace); }
 
-const Json* Object::find(std::initializer_list<std::string_view> path) const {
-  const Json* at = json_.get();
+const Json& value_at(const Json& json, std::initializer_list<std::string_view> path) {
+  static const Json kNone;
+  const Json* at = &json;
   for (const std::string_view name : path) {
-    if (!at->is_object()) return nullptr;
     const auto member = at->find(name);
-    if (member == at->end()) return nullptr;
+    if (member == at->end()) return kNone;
     at = &*member;
   }
-  return at;
+  return *at;
 }
 
-std::string Object::text_at(std::initializer_list<std::string_view> path) const {
-  const Json* at = find(path);
-  return at != nullptr && at->is_string() ? at->get<std::string>() : std::string();
+std::string text_at(const Json& json, std::initializer_list<std::string_view> path) {
+  const Json& value = value_at(json, path);
+  return value.is_string() ? value.get<std::string>() : std::string();
 }
 
-int64_t Object::number_at(std::initializer_list<std::string_view> path, int64_t fallback) const {
-  const Json* at = find(path);
-  return at != nullptr && at->is_number_integer() ? at->get<int64_t>() : fallback;
+int64_t number_at(const Json& json, std::initializer_list<std::string_view> path, int64_t fallback) {
+  const Json& value = value_at(json, path);
+  return value.is_number_integer() ? value.get<int64_t>() : fallback;
 }
 
-bool Object::has(std::initializer_list<std::string_view> path) const {
-  const Json* at = find(path);
-  return at != nullptr && !at->is_null();
-}
+bool Object::has(std::initializer_list<std::string_view> path) const { return !at(path).is_null(); }
 
 const Json* Object::condition(std::string_view type) const {
-  const Json* const all = find({"status", "conditions"});
-  if (all == nullptr || !all->is_array()) return nullptr;
+  const Json& all = at({"status", "conditions"});
+  if (!all.is_array()) return nullptr;
   const auto found =
-      std::find_if(all->begin(), all->end(), [&](const Json& one) { return one.value("type", "") == type; });
-  return found == all->end() ? nullptr : &*found;
+      std::find_if(all.begin(), all.end(), [&](const Json& one) { return one.value("type", "") == type; });
+  return found == all.end() ? nullptr : &*found;
+}
+
+std::string Object::condition_text(std::string_view type, std::string_view field) const {
+  const Json* const found = condition(type);
+  return found == nullptr ? "" : kube::text_at(*found, {field});
 }
 
 std::string Object::kind() const { return text_at({"kind"}); }
@@ -65,12 +67,13 @@ int64_t Object::generation() const { return number_at({"metadata", "generation"}
 bool Object::is_deleting() const { return has({"metadata", "deletionTimestamp"}); }
 
 bool Object::has_finalizer(std::string_view finalizer) const {
-  const Json* all = find({"metadata", "finalizers"});
-  if (all == nullptr || !all->is_array()) return false;
-  for (const Json& one : *all) {
-    if (one.is_string() && one.get_ref<const std::string&>() == finalizer) return true;
-  }
-  return false;
+  const Json& all = at({"metadata", "finalizers"});
+  return all.is_array() && std::find(all.begin(), all.end(), Json(finalizer)) != all.end();
+}
+
+bool Object::is_owned_by(std::string_view uid) const {
+  const Json& all = at({"metadata", "ownerReferences"});
+  return std::any_of(all.begin(), all.end(), [&](const Json& one) { return kube::text_at(one, {"uid"}) == uid; });
 }
 
 Object Object::with_finalizer(std::string_view finalizer) const {
@@ -82,10 +85,8 @@ Object Object::with_finalizer(std::string_view finalizer) const {
 Object Object::without_finalizer(std::string_view finalizer) const {
   Json copy = *json_;
   Json kept = Json::array();
-  if (copy["metadata"].contains("finalizers")) {
-    for (const Json& one : copy["metadata"]["finalizers"]) {
-      if (!one.is_string() || one.get_ref<const std::string&>() != finalizer) kept.push_back(one);
-    }
+  for (const Json& one : at({"metadata", "finalizers"})) {
+    if (one != Json(finalizer)) kept.push_back(one);
   }
   if (kept.empty()) {
     copy["metadata"].erase("finalizers");

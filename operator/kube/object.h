@@ -16,6 +16,11 @@ namespace millrace::kube {
 using Json = nlohmann::json;
 using Labels = std::map<std::string, std::string>;
 
+// The value, the string or the integer at a path of member names. They are null, "" and `fallback` if there is none.
+const Json& value_at(const Json& json, std::initializer_list<std::string_view> path);
+std::string text_at(const Json& json, std::initializer_list<std::string_view> path);
+int64_t number_at(const Json& json, std::initializer_list<std::string_view> path, int64_t fallback = 0);
+
 struct ObjectKey {
   std::string kind;
   std::string name_space;
@@ -48,15 +53,22 @@ class Object {
   int64_t generation() const;
   bool is_deleting() const;  // metadata.deletionTimestamp is set
   bool has_finalizer(std::string_view finalizer) const;
+  bool is_owned_by(std::string_view uid) const;
   ObjectKey key() const { return {kind(), name_space(), name()}; }
 
-  // The string at a path of member names; "" if there is none.
-  std::string text_at(std::initializer_list<std::string_view> path) const;
-  int64_t number_at(std::initializer_list<std::string_view> path, int64_t fallback = 0) const;
+  // The value is valid while this object exists. A loop over a missing one has no iterations.
+  const Json& at(std::initializer_list<std::string_view> path) const { return value_at(*json_, path); }
+  std::string text_at(std::initializer_list<std::string_view> path) const { return kube::text_at(*json_, path); }
+  int64_t number_at(std::initializer_list<std::string_view> path, int64_t fallback = 0) const {
+    return kube::number_at(*json_, path, fallback);
+  }
   bool has(std::initializer_list<std::string_view> path) const;
   // The entry of status.conditions with this type; null if there is none. The pointer is valid while this object
   // exists.
   const Json* condition(std::string_view type) const;
+  // A field of that entry, such as "reason"; "" if there is none.
+  std::string condition_text(std::string_view type, std::string_view field) const;
+  bool is_ready() const { return condition_text("Ready", "status") == "True"; }
 
   // A copy with the finalizer added or removed.
   Object with_finalizer(std::string_view finalizer) const;
@@ -65,8 +77,6 @@ class Object {
   Object with_status(Json status) const;
 
  private:
-  const Json* find(std::initializer_list<std::string_view> path) const;
-
   std::shared_ptr<const Json> json_;  // never null
 };
 

@@ -1,7 +1,6 @@
 #include "operator/lag/cluster_lags.h"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 
 #include "broker/http/client.h"
 #include "operator/desired/names.h"
@@ -68,8 +67,7 @@ Result<ClusterLags::Pages> ClusterLags::read(const kube::ObjectKey& cluster) con
   std::vector<std::future<Result<LagPage>>> scrapes;
   for (const kube::Object& pod : pods) {
     scrapes.push_back(std::async(std::launch::async, [this, &pod]() -> Result<LagPage> {
-      const kube::Json* const ready = pod.condition("Ready");
-      if (ready == nullptr || ready->value("status", "") != "True") return Error{Errc::io, "the broker is not ready"};
+      if (!pod.is_ready()) return Error{Errc::io, "the broker is not ready"};
       return scrape_(pod.text_at({"status", "podIP"}));
     }));
   }

@@ -58,10 +58,8 @@ bool contains(const Json& list, const Json& item) {
 }
 
 Json list_at(const Json& object, const char* name) {
-  const Json* metadata = object.contains("metadata") ? &object["metadata"] : nullptr;
-  return metadata != nullptr && metadata->is_object() && metadata->contains(name) && (*metadata)[name].is_array()
-             ? (*metadata)[name]
-             : Json::array();
+  const Json& list = kube::value_at(object, {"metadata", name});
+  return list.is_array() ? list : Json::array();
 }
 
 Json merged_list(const Json& live, const Json& previous, const Json& wanted) {

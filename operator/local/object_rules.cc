@@ -136,8 +136,6 @@ Object with_resource_version(const Object& object, int64_t revision) {
   return Object(std::move(value));
 }
 
-bool has_finalizers(const Object& object) {
-  return object.has({"metadata", "finalizers"}) && !object.json()["metadata"]["finalizers"].empty();
-}
+bool has_finalizers(const Object& object) { return !object.at({"metadata", "finalizers"}).empty(); }
 
 }  // namespace millrace::local

@@ -10,7 +10,10 @@
 namespace millrace::local {
 
 using kube::Json;
+using kube::number_at;
 using kube::Object;
+using kube::text_at;
+using kube::value_at;
 
 namespace {
 
@@ -19,26 +22,9 @@ constexpr int64_t kSecondsMax = 3600;
 // A local process answers at once or hangs. A longer timeout would delay the care for other processes.
 constexpr int64_t kProbeSecondsMax = 1;
 
-const Json& member(const Json& object, std::string_view name) {
-  static const Json nothing;
-  if (!object.is_object()) return nothing;
-  const auto found = object.find(name);
-  return found == object.end() ? nothing : *found;
-}
-
-std::string text(const Json& object, std::string_view name) {
-  const Json& value = member(object, name);
-  return value.is_string() ? value.get<std::string>() : std::string();
-}
-
-int64_t number(const Json& object, std::string_view name, int64_t fallback) {
-  const Json& value = member(object, name);
-  return value.is_number_integer() ? value.get<int64_t>() : fallback;
-}
-
 const Json& container(const Object& pod) {
   static const Json nothing;
-  const Json& all = member(member(pod.json(), "spec"), "containers");
+  const Json& all = pod.at({"spec", "containers"});
   return all.is_array() && !all.empty() ? all[0] : nothing;
 }
 
@@ -120,9 +106,9 @@ std::string replace_paths(const std::string& given, const std::vector<Mount>& mo
 
 Ports wanted_ports(const Object& pod) {
   Ports result;
-  for (const Json& port : member(container(pod), "ports")) {
-    const int64_t wanted = number(port, "containerPort", 0);
-    if (wanted > 0 && wanted <= UINT16_MAX) result[text(port, "name")] = static_cast<uint16_t>(wanted);
+  for (const Json& port : value_at(container(pod), {"ports"})) {
+    const int64_t wanted = number_at(port, {"containerPort"}, 0);
+    if (wanted > 0 && wanted <= UINT16_MAX) result[text_at(port, {"name"})] = static_cast<uint16_t>(wanted);
   }
   return result;
 }
@@ -153,27 +139,28 @@ Ports parse_ports(std::string_view given) {
 
 Result<std::vector<Volume>> volumes_of(const Object& pod) {
   std::vector<Volume> result;
-  for (const Json& given : member(member(pod.json(), "spec"), "volumes")) {
-    Volume volume{.name = text(given, "name"), .source = Volume::Source::empty, .object = "", .mount_path = ""};
+  for (const Json& given : pod.at({"spec", "volumes"})) {
+    Volume volume{.name = text_at(given, {"name"}), .source = Volume::Source::empty, .object = "", .mount_path = ""};
     if (given.contains("configMap")) {
       volume.source = Volume::Source::config_map;
-      volume.object = text(given["configMap"], "name");
+      volume.object = text_at(given, {"configMap", "name"});
     } else if (given.contains("secret")) {
       const Json& secret = given["secret"];
       volume.source = Volume::Source::secret;
-      volume.object = text(secret, "secretName");
-      volume.is_optional = member(secret, "optional") == true;
-      for (const Json& item : member(secret, "items")) volume.items[text(item, "path")] = text(item, "key");
+      volume.object = text_at(secret, {"secretName"});
+      volume.is_optional = value_at(secret, {"optional"}) == true;
+      for (const Json& item : value_at(secret, {"items"}))
+        volume.items[text_at(item, {"path"})] = text_at(item, {"key"});
     } else if (given.contains("persistentVolumeClaim")) {
       volume.source = Volume::Source::claim;
-      volume.object = text(given["persistentVolumeClaim"], "claimName");
+      volume.object = text_at(given, {"persistentVolumeClaim", "claimName"});
     } else if (!given.contains("emptyDir")) {
       return Error{Errc::invalid_argument,
                    "volume " + volume.name +
                        ": the local backend supports only configMap, secret, persistentVolumeClaim and emptyDir"};
     }
-    for (const Json& mount : member(container(pod), "volumeMounts")) {
-      if (text(mount, "name") == volume.name) volume.mount_path = text(mount, "mountPath");
+    for (const Json& mount : value_at(container(pod), {"volumeMounts"})) {
+      if (text_at(mount, {"name"}) == volume.name) volume.mount_path = text_at(mount, {"mountPath"});
     }
     result.push_back(std::move(volume));
   }
@@ -184,13 +171,13 @@ Variables environment_of(const Object& pod, const Ports& ports) {
   Variables local{{"LISTEN_HOST", std::string(kLocalHost)}, {"ADVERTISED_HOST", std::string(kLocalHost)}};
   for (const auto& [name, port] : ports) local.emplace_back(port_variable(name), std::to_string(port));
   Variables result = local;
-  for (const Json& given : member(container(pod), "env")) {
-    const std::string name = text(given, "name");
+  for (const Json& given : value_at(container(pod), {"env"})) {
+    const std::string name = text_at(given, {"name"});
     const auto ours = std::find_if(local.begin(), local.end(), [&](const auto& one) { return one.first == name; });
     if (ours != local.end()) continue;
-    const Json& from = member(member(given, "valueFrom"), "fieldRef");
-    result.emplace_back(name,
-                        from.is_object() ? field(pod, text(from, "fieldPath")) : expand(text(given, "value"), result));
+    const Json& from = value_at(given, {"valueFrom", "fieldRef"});
+    result.emplace_back(
+        name, from.is_object() ? field(pod, text_at(from, {"fieldPath"})) : expand(text_at(given, {"value"}), result));
   }
   return result;
 }
@@ -199,7 +186,7 @@ Result<std::vector<std::string>> arguments_of(const Object& pod, const Variables
                                               const std::vector<Mount>& mounts) {
   std::vector<std::string> result;
   for (const char* part : {"command", "args"}) {
-    for (const Json& word : member(container(pod), part)) {
+    for (const Json& word : value_at(container(pod), {part})) {
       if (!word.is_string()) continue;
       result.push_back(replace_paths(expand(word.get<std::string>(), environment), mounts));
     }
@@ -209,19 +196,20 @@ Result<std::vector<std::string>> arguments_of(const Object& pod, const Variables
 }
 
 Probe readiness_of(const Object& pod, const Ports& ports) {
-  const Json& probe = member(container(pod), "readinessProbe");
-  const Json& get = member(probe, "httpGet");
+  const Json& probe = value_at(container(pod), {"readinessProbe"});
+  const Json& get = value_at(probe, {"httpGet"});
   Probe result;
   if (!get.is_object()) return result;
-  const Json& port = member(get, "port");
+  const Json& port = value_at(get, {"port"});
   if (port.is_string()) {
     const auto found = ports.find(port.get<std::string>());
     result.port = found == ports.end() ? uint16_t{0} : found->second;
   }
-  result.path = text(get, "path");
-  result.period = std::chrono::seconds(std::clamp<int64_t>(number(probe, "periodSeconds", 10), 1, kSecondsMax));
-  result.timeout = std::chrono::seconds(std::clamp<int64_t>(number(probe, "timeoutSeconds", 1), 1, kProbeSecondsMax));
-  result.failures_max = std::max<int64_t>(number(probe, "failureThreshold", 3), 1);
+  result.path = text_at(get, {"path"});
+  result.period = std::chrono::seconds(std::clamp<int64_t>(number_at(probe, {"periodSeconds"}, 10), 1, kSecondsMax));
+  result.timeout =
+      std::chrono::seconds(std::clamp<int64_t>(number_at(probe, {"timeoutSeconds"}, 1), 1, kProbeSecondsMax));
+  result.failures_max = std::max<int64_t>(number_at(probe, {"failureThreshold"}, 3), 1);
   return result;
 }
 

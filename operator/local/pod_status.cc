@@ -50,10 +50,8 @@ Status Pods::write_status(const Object& pod, const Life& life) {
                  {"ready", life.is_ready},
                  {"started", life.process != nullptr},
                  {"restartCount", life.restarts}};
-  if (pod.has({"spec", "containers"})) {
-    const Json& containers = pod.json()["spec"]["containers"];
-    if (containers.is_array() && !containers.empty()) container["name"] = containers[0].value("name", "main");
-  }
+  const Json& containers = pod.at({"spec", "containers"});
+  if (containers.is_array() && !containers.empty()) container["name"] = containers[0].value("name", "main");
   if (life.process) {
     container["state"]["running"]["startedAt"] = life.started_text;
   } else {

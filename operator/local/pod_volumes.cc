@@ -17,8 +17,8 @@ Status write_secret(kube::Client& client, io::FileSystem& fs, const std::string&
   const Result<kube::Object> secret = client.get({"Secret", name_space, volume.object});
   if (!secret) return volume.is_optional && secret.error().code == Errc::not_found ? ok() : Status(secret.error());
   std::map<std::string, std::string> items = volume.items;
-  if (items.empty() && secret->has({"data"})) {
-    for (const auto& [key, value] : secret->json()["data"].items()) items[key] = key;
+  if (items.empty()) {
+    for (const auto& [key, value] : secret->at({"data"}).items()) items[key] = key;
   }
   for (const auto& [name, key] : items) {
     const std::string subject = "key " + key + " of " + secret->key().to_string();
@@ -61,15 +61,13 @@ Result<std::vector<Mount>> Pods::make_volumes(const kube::Object& pod) {
     if (is_secret) TRY(write_secret(*options_.client, *options_.fs, pod.name_space(), volume, directory));
     if (volume.source == Volume::Source::config_map) {
       TRY_ASSIGN(const kube::Object map, options_.client->get({"ConfigMap", pod.name_space(), volume.object}));
-      if (map.has({"data"})) {
-        for (const auto& [name, text] : map.json()["data"].items()) {
-          if (!text.is_string() || name.find('/') != std::string::npos) continue;
-          TRY_ASSIGN(const std::string local, localized(text.get<std::string>(), pod));
-          const bool is_own = name.starts_with(prefix);
-          if (!is_own && map.has({"data", prefix + name})) continue;
-          const std::string file = is_own ? name.substr(prefix.size()) : name;
-          TRY(io::write_file_atomically(*options_.fs, io::join_path(directory, file), local));
-        }
+      for (const auto& [name, text] : map.at({"data"}).items()) {
+        if (!text.is_string() || name.find('/') != std::string::npos) continue;
+        TRY_ASSIGN(const std::string local, localized(text.get<std::string>(), pod));
+        const bool is_own = name.starts_with(prefix);
+        if (!is_own && map.has({"data", prefix + name})) continue;
+        const std::string file = is_own ? name.substr(prefix.size()) : name;
+        TRY(io::write_file_atomically(*options_.fs, io::join_path(directory, file), local));
       }
     }
     if (!volume.mount_path.empty()) result.push_back({volume.mount_path, directory});

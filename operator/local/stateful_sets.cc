@@ -36,21 +36,6 @@ Json owner_reference(const Object& set) {
           {"blockOwnerDeletion", true}};
 }
 
-bool is_owned(const Object& object, const std::string& uid) {
-  const Json& owners = member(member(object.json(), "metadata"), "ownerReferences");
-  for (const Json& owner : owners) {
-    if (owner.is_object() && owner.value("uid", "") == uid) return true;
-  }
-  return false;
-}
-
-bool is_ready(const Object& pod) {
-  for (const Json& condition : member(member(pod.json(), "status"), "conditions")) {
-    if (condition.value("type", "") == "Ready") return condition.value("status", "") == "True";
-  }
-  return false;
-}
-
 int64_t ordinal_of(const Object& set, const Object& pod) {
   const std::string name = pod.name();
   const std::string prefix = set.name() + "-";
@@ -129,7 +114,7 @@ Status StatefulSets::reconcile(const Object& set) {
   TRY_ASSIGN(const std::vector<Object> all, client_.list("Pod", set.name_space(), {}));
   std::map<int64_t, Object> pods;
   for (const Object& pod : all) {
-    if (is_owned(pod, set.uid()) && ordinal_of(set, pod) >= 0) pods.emplace(ordinal_of(set, pod), pod);
+    if (pod.is_owned_by(set.uid()) && ordinal_of(set, pod) >= 0) pods.emplace(ordinal_of(set, pod), pod);
   }
   for (int64_t ordinal = 0; ordinal < replicas; ++ordinal) {
     TRY_ASSIGN(const bool has_claims, make_claims(set, ordinal));
@@ -154,7 +139,7 @@ Result<bool> StatefulSets::make_claims(const Object& set, int64_t ordinal) {
     const bool goes_with_set =
         member(spec, "persistentVolumeClaimRetentionPolicy").value("whenDeleted", "Retain") == "Delete";
     if (present) {
-      if (!goes_with_set && is_owned(*present, set.uid())) {
+      if (!goes_with_set && present->is_owned_by(set.uid())) {
         TRY(unless_raced(client_.update(without_owner(*present, set.uid()))));
       }
       continue;
@@ -178,7 +163,7 @@ Status StatefulSets::write_status(const Object& set, const std::vector<Object>& 
   int64_t ready = 0;
   int64_t updated = 0;
   for (const Object& pod : pods) {
-    if (is_ready(pod) && !pod.is_deleting()) ++ready;
+    if (pod.is_ready() && !pod.is_deleting()) ++ready;
     if (pod.label(kRevisionLabel) == revision) ++updated;
   }
   return unless_raced(client_.update_status(set.with_status({{"observedGeneration", set.generation()},

@@ -19,19 +19,12 @@ Error named(const ObjectKey& key, const Error& error) { return {error.code, key.
 
 // True if the object has owners, and none of them exists any more.
 bool is_garbage(const Object& object, const std::set<std::string>& uids) {
-  if (object.is_deleting() || !object.has({"metadata", "ownerReferences"})) return false;
-  const Json& owners = object.json()["metadata"]["ownerReferences"];
-  if (!owners.is_array() || owners.empty()) return false;
+  const Json& owners = object.at({"metadata", "ownerReferences"});
+  if (object.is_deleting() || !owners.is_array() || owners.empty()) return false;
   for (const Json& owner : owners) {
     if (owner.is_object() && uids.contains(owner.value("uid", ""))) return false;
   }
   return true;
-}
-
-bool is_owned_by(const Object& object, const std::string& uid) {
-  if (!object.has({"metadata", "ownerReferences"})) return false;
-  const Json& owners = object.json()["metadata"]["ownerReferences"];
-  return std::any_of(owners.begin(), owners.end(), [&](const Json& owner) { return owner.value("uid", "") == uid; });
 }
 
 }  // namespace
@@ -184,7 +177,7 @@ Status Store::release_owned(const ObjectKey& key) {
   for (const kube::Kind& kind : kube::all_kinds()) {
     TRY_ASSIGN(const std::vector<Object> objects, list(kind.name, owner.name_space(), {}));
     for (const Object& one : objects) {
-      if (!is_owned_by(one, owner.uid())) continue;
+      if (!one.is_owned_by(owner.uid())) continue;
       Json freed = one.json();
       freed["metadata"].erase("ownerReferences");
       TRY(update(Object(std::move(freed))));

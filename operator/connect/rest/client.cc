@@ -11,23 +11,14 @@ namespace millrace::kafka_connect {
 namespace {
 
 using kube::Json;
-
-const Json& member_of(const Json& object, const char* name) {
-  static const Json kNone;
-  const auto found = object.find(name);
-  return found == object.end() ? kNone : *found;
-}
-
-std::string text_in(const Json& object, const char* name) {
-  const Json& value = member_of(object, name);
-  return value.is_string() ? value.get<std::string>() : std::string();
-}
+using kube::text_at;
+using kube::value_at;
 
 Error unexpected_response() { return {Errc::malformed, "the response is not one of Kafka Connect"}; }
 
 Error error_of(int status, std::string_view body) {
   const Result<Json> parsed = parse_response(body);
-  std::string message = parsed ? text_in(*parsed, "message") : "";
+  std::string message = parsed ? text_at(*parsed, {"message"}) : "";
   // A worker that is still starting answers 404 to everything, but not in JSON.
   if (message.empty()) return {Errc::io, "the worker has answered with the HTTP status " + std::to_string(status)};
   if (status == 400) return {Errc::invalid_argument, std::move(message)};
@@ -41,34 +32,35 @@ Result<Json> read_json(const Rest& rest, const char* path) {
 }
 
 Instance instance_in(const Json& status) {
-  Instance instance{.state = "UNKNOWN", .worker_id = text_in(status, "worker_id"), .trace = text_in(status, "trace")};
-  const std::string given = text_in(status, "state");
+  Instance instance{
+      .state = "UNKNOWN", .worker_id = text_at(status, {"worker_id"}), .trace = text_at(status, {"trace"})};
+  const std::string given = text_at(status, {"state"});
   for (const char* const state : {"UNASSIGNED", "RUNNING", "PAUSED", "STOPPED", "FAILED", "RESTARTING"}) {
     if (given == state) instance.state = state;
   }
-  if (const Json& id = member_of(status, "id"); id.is_number_integer()) instance.id = id.get<int32_t>();
+  instance.id = static_cast<int32_t>(kube::number_at(status, {"id"}));
   return instance;
 }
 
 Result<Connector> connector_in(const Json& entry) {
-  const Json& status = member_of(entry, "status");
-  const Json& info = member_of(entry, "info");
-  const Json& config = member_of(info, "config");
-  if (!config.is_object() || !member_of(status, "tasks").is_array()) return unexpected_response();
+  const Json& status = value_at(entry, {"status"});
+  const Json& info = value_at(entry, {"info"});
+  const Json& config = value_at(info, {"config"});
+  if (!config.is_object() || !value_at(status, {"tasks"}).is_array()) return unexpected_response();
   Connector connector;
-  connector.type = text_in(status, "type");
+  connector.type = text_at(status, {"type"});
   if (connector.type != "source" && connector.type != "sink") connector.type = "unknown";
   for (const auto& [name, value] : config.items()) {
     connector.config[name] = value.is_string() ? value.get<std::string>() : value.dump();
   }
-  connector.instance = instance_in(member_of(status, "connector"));
+  connector.instance = instance_in(value_at(status, {"connector"}));
   // The status lacks tasks that have never started, and can keep those that were removed while their worker was dead.
   std::map<int32_t, Instance> reported;
-  for (const Json& one : member_of(status, "tasks")) {
+  for (const Json& one : value_at(status, {"tasks"})) {
     Instance task = instance_in(one);
     reported[task.id] = std::move(task);
   }
-  const Json& configured = member_of(info, "tasks");
+  const Json& configured = value_at(info, {"tasks"});
   const auto count = static_cast<int32_t>(configured.is_array() ? configured.size() : reported.size());
   for (int32_t id = 0; id < count; ++id) {
     connector.tasks.push_back(std::move(reported.try_emplace(id, Instance{id, "UNASSIGNED", ""}).first->second));
@@ -144,7 +136,7 @@ Result<std::vector<api::ConnectorPlugin>> read_plugins(const Rest& rest, bool al
   if (!listed.is_array()) return unexpected_response();
   std::vector<api::ConnectorPlugin> plugins;
   for (const Json& one : listed) {
-    plugins.push_back({text_in(one, "class"), text_in(one, "type"), text_in(one, "version")});
+    plugins.push_back({text_at(one, {"class"}), text_at(one, {"type"}), text_at(one, {"version"})});
   }
   std::sort(plugins.begin(), plugins.end(), [](const api::ConnectorPlugin& a, const api::ConnectorPlugin& b) {
     return std::tie(a.class_name, a.version, a.type) < std::tie(b.class_name, b.version, b.type);
@@ -154,7 +146,7 @@ Result<std::vector<api::ConnectorPlugin>> read_plugins(const Rest& rest, bool al
 
 Result<std::string> read_version(const Rest& rest) {
   TRY_ASSIGN(const Json server, read_json(rest, "/"));
-  std::string version = text_in(server, "version");
+  std::string version = text_at(server, {"version"});
   if (version.empty() || version.size() > 64 || !is_alphanumeric(version, "-._+")) return unexpected_response();
   return version;
 }

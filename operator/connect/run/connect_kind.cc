@@ -33,8 +33,7 @@ Result<Secrets> read_listed_secrets(kube::Client& kube, const api::KafkaConnect&
                controller::find_secret(kube, connect.name_space, listed.name));
     if (!secret) continue;
     desired::SecretData& data = secrets[listed.name] = desired::data_of(*secret);
-    if (!secret->has({"data"})) continue;
-    for (const auto& [key, value] : secret->json()["data"].items()) data.try_emplace(key);  // the empty ones
+    for (const auto& [key, value] : secret->at({"data"}).items()) data.try_emplace(key);  // the empty ones
   }
   return secrets;
 }

@@ -57,8 +57,7 @@ Result<plan::Plan> observe_and_plan_connector(Pass& pass, Groups& groups) {
   const kube::ObjectKey parent = api::connect_of(object);
   const std::optional<kube::Object> connect = pass.services.cache.get(parent);
   const bool exists = connect && !connect->is_deleting();
-  const kube::Json* const ready = exists ? connect->condition("Ready") : nullptr;
-  const bool has_workers = exists && (ready == nullptr || ready->value("reason", "") != "TooManyGroups");
+  const bool has_workers = exists && connect->condition_text("Ready", "reason") != "TooManyGroups";
   auto [state, snapshot] = has_workers ? groups.find(parent) : Groups::Entry();
   if (!has_workers) {
     snapshot = std::make_shared<GroupSnapshot>(GroupSnapshot{

@@ -24,8 +24,7 @@ WorkerLogin login_at(const api::KafkaCluster& cluster, const api::ListenerSpec& 
   WorkerLogin login;
   login.principal = "User:" + user;
   if (listener.network_policy_peers && cluster.network_policy.enabled) login.guarded_listener = listener.name;
-  if (!cluster.object.has({"status", "listeners"})) return login;
-  for (const kube::Json& one : cluster.object.json()["status"]["listeners"]) {
+  for (const kube::Json& one : cluster.object.at({"status", "listeners"})) {
     if (one.value("name", "") == listener.name) login.bootstrap = one.value("bootstrapServers", "");
   }
   return login;

@@ -1,6 +1,5 @@
 #include "operator/connect/workers/objects.h"
 
-#include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "operator/connect/workers/pod_template.h"
@@ -78,10 +77,8 @@ kube::Object workers_stateful_set(const api::KafkaConnect& connect, const Json& 
 }
 
 bool belongs_to_workers(const kube::Object& object, const api::KafkaConnect& connect) {
-  const Json owners = object.json()["metadata"].value("ownerReferences", Json::array());
-  if (owners.empty()) return object.label(kConnectLabel) == connect.name;
-  return std::any_of(owners.begin(), owners.end(),
-                     [&](const Json& one) { return one.value("uid", "") == connect.uid; });
+  if (object.at({"metadata", "ownerReferences"}).empty()) return object.label(kConnectLabel) == connect.name;
+  return object.is_owned_by(connect.uid);
 }
 
 }  // namespace millrace::kafka_connect

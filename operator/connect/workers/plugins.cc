@@ -86,8 +86,7 @@ void add_plugins(const Blueprint& blueprint, kube::Json& pod) {
 }
 
 bool has_plugin_volumes(const kube::Json& pod) {
-  if (!pod.contains("spec") || !pod["spec"].contains("volumes")) return false;
-  const kube::Json& volumes = pod["spec"]["volumes"];
+  const kube::Json& volumes = kube::value_at(pod, {"spec", "volumes"});
   return std::any_of(volumes.begin(), volumes.end(), [](const kube::Json& one) {
     return one.contains("image") && one.value("name", "").starts_with("plugin-");
   });

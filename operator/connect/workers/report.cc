@@ -1,7 +1,6 @@
 #include "operator/connect/workers/report.h"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 
 #include "broker/base/strings.h"
 #include "operator/connect/workers/config_files.h"
@@ -97,9 +96,7 @@ plan::Condition progress_of_workers(const plan::Condition& ready, const WorkersO
 
 // Adds an Event unless the condition of this type already has the message.
 void tell_once(const kube::Object& connect, std::string_view type, const plan::Note& note, plan::Plan& plan) {
-  const kube::Json* const before = connect.condition(type);
-  if (before == nullptr || before->value("message", "").find(note.message) == std::string::npos)
-    plan.notes.push_back(note);
+  if (connect.condition_text(type, "message").find(note.message) == std::string::npos) plan.notes.push_back(note);
 }
 
 void warn_of_pods(const kube::Object& connect, const WorkersState& observed, plan::Plan& plan) {

@@ -18,15 +18,14 @@ constexpr std::array kRevisionFields{"image",     "plugins",    "pluginDelivery"
                                      "resources", "jvmOptions", "logging",        "template"};
 
 std::optional<WorkerRevision> stored_revision(const kube::Object& record, const char* name) {
-  if (!record.has({name}) || !record.json()[name].is_object()) return std::nullopt;
-  return WorkerRevision{kube::Object(record.json()[name])};
+  if (!record.at({name}).is_object()) return std::nullopt;
+  return WorkerRevision{kube::Object(record.at({name}))};
 }
 
 WorkerRollout stored_rollout(const kube::Object& stored) {
-  const auto flag = [&](const char* name) { return stored.has({name}) && stored.json()[name] == true; };
   WorkerRollout rollout;
   rollout.read(stored);
-  rollout.knows_tasks = flag("knowsTasks");
+  rollout.knows_tasks = stored.at({"knowsTasks"}) == true;
   rollout.salt_id = stored.text_at({"saltId"});
   rollout.healthy_ms = stored.number_at({"healthy"}, -1);
   rollout.failing_ms = stored.number_at({"failing"}, -1);
@@ -34,7 +33,7 @@ WorkerRollout stored_rollout(const kube::Object& stored) {
   rollout.unready_ms = stored.number_at({"unready"}, -1);
   rollout.blocking_ms = stored.number_at({"blocking"}, -1);
   rollout.calm_ms = stored.number_at({"calm"});
-  rollout.has_reached_all = flag("reachedAll");
+  rollout.has_reached_all = stored.at({"reachedAll"}) == true;
   rollout.retries = stored.number_at({"retries"});
   rollout.lost_secret = stored.text_at({"lostSecret"});
   rollout.suspect = stored.text_at({"suspect"});
@@ -81,8 +80,7 @@ Result<api::KafkaConnect> WorkerRevision::applied_to(const api::KafkaConnect& co
 std::string WorkerRevision::change_from(const WorkerRevision& before) const {
   std::vector<std::string> changed;
   for (const char* const name : kRevisionFields) {
-    if (fields.json().value(name, Json()) != before.fields.json().value(name, Json()))
-      changed.push_back(std::string("spec.") + name);
+    if (fields.at({name}) != before.fields.at({name})) changed.push_back(std::string("spec.") + name);
   }
   return join(changed, ", ");
 }
@@ -99,8 +97,8 @@ WorkersRecord WorkersRecord::from(const std::string& text) {
   WorkersRecord record{
       stored_revision(stored, "wanted"), stored_revision(stored, "good"), std::nullopt,
       stored.text_at({"restart"}),       stored.text_at({"bootstrap"}),   stored.text_at({"whyNoImageVolumes"})};
-  if (record.wanted && record.good && stored.has({"trial"}) && stored.json()["trial"].is_object())
-    record.rollout = stored_rollout(kube::Object(stored.json()["trial"]));
+  if (record.wanted && record.good && stored.at({"trial"}).is_object())
+    record.rollout = stored_rollout(kube::Object(stored.at({"trial"})));
   return record;
 }
 

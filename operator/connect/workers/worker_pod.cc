@@ -16,10 +16,6 @@ using kube::Json;
 
 namespace {
 
-Json list_in_pod(const kube::Object& pod, const char* part, const char* name) {
-  return pod.has({part, name}) ? pod.json()[part][name] : Json::array();
-}
-
 // The line of a log's end that best explains an exit: the last exception, or else the last that is no stack frame.
 std::string telling_line(std::string_view log, const Redactor& redactor) {
   constexpr size_t kUncutBytesMax = 1000;
@@ -43,13 +39,13 @@ std::string telling_line(std::string_view log, const Redactor& redactor) {
 
 // The status of an init container that fails, or else of the worker. Null if there is none yet.
 Json decisive_container(const kube::Object& pod) {
-  for (const Json& one : list_in_pod(pod, "status", "initContainerStatuses")) {
+  for (const Json& one : pod.at({"status", "initContainerStatuses"})) {
     const kube::Object status(one);
     const std::string reason = status.text_at({"state", "waiting", "reason"});
     if (status.number_at({"state", "terminated", "exitCode"}) != 0 || (!reason.empty() && reason != "PodInitializing"))
       return one;
   }
-  for (const Json& one : list_in_pod(pod, "status", "containerStatuses")) {
+  for (const Json& one : pod.at({"status", "containerStatuses"})) {
     if (one.value("name", "") == kWorkerContainer) return one;
   }
   return nullptr;
@@ -73,9 +69,9 @@ Worker worker_in(const kube::Object& pod, const api::KafkaConnect& connect, bool
                 .is_ready = facts.is_ready && !facts.is_deleting,
                 .ready_ms = facts.since_ms,
                 .secret_hashes = secret_hashes_in(pod.annotation(kWorkerCredentials))};
-  for (const Json& container : list_in_pod(pod, "status", "containerStatuses")) {
+  for (const Json& container : pod.at({"status", "containerStatuses"})) {
     if (container.value("name", "") != kWorkerContainer) continue;
-    worker.started_ms = kube::time_of(kube::Object(container).text_at({"state", "running", "startedAt"})).value_or(0);
+    worker.started_ms = kube::time_of(kube::text_at(container, {"state", "running", "startedAt"})).value_or(0);
   }
   return worker;
 }
@@ -92,7 +88,7 @@ WorkerPod worker_pod_of(const kube::Object& pod, const Worker& worker, const std
   if (!container.is_null()) reduced["status"]["containerStatuses"] = Json::array({container});
   WorkerPod made{controller::facts_of_pod(kube::Object(std::move(reduced))), worker.id, pod.annotation(kWorkerRevision),
                  pod.annotation(kWorkerCredentials), pod.annotation(kWorkerExactlyOnce)};
-  for (const Json& other : list_in_pod(pod, "status", "containerStatuses")) {
+  for (const Json& other : pod.at({"status", "containerStatuses"})) {
     const bool holds_back = status.json().value("ready", false) && !other.value("ready", true);
     if (holds_back && !made.is_deleting) made.obstacle = plan::Obstacle::not_ready;
   }

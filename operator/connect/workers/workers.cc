@@ -29,9 +29,8 @@ namespace {
 
 // When the cluster began to serve clients; none if it does not.
 std::optional<Timestamp> available_since(const Group& group) {
-  const kube::Json* const available = group.cluster ? group.cluster->object.condition(plan::kAvailable) : nullptr;
-  if (available == nullptr || available->value("status", "") != "True") return std::nullopt;
-  return kube::time_of(available->value("lastTransitionTime", "")).value_or(0);
+  if (!group.cluster || group.cluster->object.condition_text(plan::kAvailable, "status") != "True") return std::nullopt;
+  return kube::time_of(group.cluster->object.condition_text(plan::kAvailable, "lastTransitionTime")).value_or(0);
 }
 
 void take_up_spec(const api::KafkaConnect& connect, Timestamp now_ms, WorkersRecord& record) {

@@ -18,11 +18,10 @@ kube::Object Cache::Entry::read() const { return object ? *object : kube::Object
 
 void Cache::store(const kube::Object& object, Source source) {
   const kube::ObjectKey key = object.key();
-  const kube::Json* const ready = object.condition("Ready");
   Entry entry{.target = target_of_(object),
               .uid = object.uid(),
               .version = object.resource_version(),
-              .is_ready = ready != nullptr && kube::Object(*ready).text_at({"status"}) == "True"};
+              .is_ready = object.is_ready()};
   if (key.kind == "KafkaTopic") {
     entry.text = object.json().dump();
   } else {

@@ -30,13 +30,11 @@ std::string what_matters_to_dependents(const kube::Object* cluster) {
       cluster->uid() + " " + std::to_string(cluster->generation()) + (cluster->is_deleting() ? " x" : "");
   result += cluster->annotation(desired::kPaused) + cluster->text_at({"status", "restore", "stage"});
   if (cluster->has({"status", "listeners"})) result += cluster->json()["status"]["listeners"].dump();
-  const kube::Json* const ready = cluster->condition("Ready");
-  return ready == nullptr ? result : result + kube::Object(*ready).text_at({"status"});
+  return result + cluster->condition_text("Ready", "status");
 }
 
 kube::Json conditions_of(const kube::Object* object) {
-  return object != nullptr && object->has({"status", "conditions"}) ? object->json()["status"]["conditions"]
-                                                                    : kube::Json();
+  return object != nullptr ? object->at({"status", "conditions"}) : kube::Json();
 }
 
 }  // namespace

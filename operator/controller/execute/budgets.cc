@@ -23,22 +23,19 @@ bool meets(const Json& requirement, const Json& labels) {
 }  // namespace
 
 bool selects(const Json& selector, const Json& labels) {
-  const Json exact = selector.value("matchLabels", Json::object());
-  const Json rules = selector.value("matchExpressions", Json::array());
-  return std::all_of(exact.items().begin(), exact.items().end(),
-                     [&](const auto& one) {
-                       const auto label = labels.find(one.key());
-                       return label != labels.end() && *label == one.value();
-                     }) &&
-         std::all_of(rules.begin(), rules.end(), [&](const Json& rule) { return meets(rule, labels); });
+  for (const auto& [name, value] : kube::value_at(selector, {"matchLabels"}).items()) {
+    if (kube::value_at(labels, {name}) != value) return false;
+  }
+  const Json& rules = kube::value_at(selector, {"matchExpressions"});
+  return std::all_of(rules.begin(), rules.end(), [&](const Json& rule) { return meets(rule, labels); });
 }
 
 Result<std::vector<kube::Object>> budgets_of(kube::Client& kube, const kube::ObjectKey& pod) {
   TRY_ASSIGN(const kube::Object selected, kube.get(pod));
   TRY_ASSIGN(std::vector<kube::Object> budgets, kube.list("PodDisruptionBudget", pod.name_space, {}));
-  const Json labels = selected.has({"metadata", "labels"}) ? selected.json()["metadata"]["labels"] : Json::object();
+  const Json& labels = selected.at({"metadata", "labels"});
   std::erase_if(budgets, [&](const kube::Object& budget) {  // one without a selector selects nothing
-    return !budget.has({"spec", "selector"}) || !selects(budget.json()["spec"]["selector"], labels);
+    return !budget.has({"spec", "selector"}) || !selects(budget.at({"spec", "selector"}), labels);
   });
   return budgets;
 }

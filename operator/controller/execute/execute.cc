@@ -213,19 +213,12 @@ class Executor {
   // The cluster's own budget lets drains take one broker at a time. The controller allows the restarts of a group.
   bool has_only_own_budget(const kube::ObjectKey& pod) {
     const Result<std::vector<kube::Object>> budgets = budgets_of(clients_.kube, pod);
-    return budgets &&
-           std::all_of(budgets->begin(), budgets->end(), [&](const kube::Object& budget) { return is_owned(budget); });
+    return budgets && std::ranges::all_of(*budgets, [&](const auto& one) { return one.is_owned_by(object_.uid()); });
   }
   // A pod that stays must not be held: any later end of it would wait for the operator.
   bool is_held(const kube::ObjectKey& pod) {
     const Result<kube::Object> now = clients_.kube.get(pod);
-    const kube::Json finalizers = now ? now->json()["metadata"].value("finalizers", kube::Json::array()) : kube::Json();
-    return std::find(finalizers.begin(), finalizers.end(), desired::kHeld) != finalizers.end();
-  }
-  bool is_owned(const kube::Object& one) const {
-    const kube::Json owners = one.json()["metadata"].value("ownerReferences", kube::Json::array());
-    return std::any_of(owners.begin(), owners.end(),
-                       [&](const kube::Json& owner) { return owner.value("uid", "") == object_.uid(); });
+    return now && now->has_finalizer(desired::kHeld);
   }
   admin::Client& kafka() {
     ENSURE(clients_.kafka != nullptr);

@@ -1,6 +1,5 @@
 #include "operator/controller/execute/secrets.h"
 
-#include <algorithm>
 #include <utility>
 
 namespace millrace::controller {
@@ -8,17 +7,11 @@ namespace {
 
 using kube::Json;
 
-Json metadata_list(const kube::Object& secret, const char* name) {
-  return secret.json()["metadata"].value(name, Json());
-}
-
 // The references of `secret` to Millrace's resources that `other` lacks.
 Json owners_missing_in(const kube::Object& other, const kube::Object& secret) {
-  const Json known = metadata_list(other, "ownerReferences");
   Json missing = Json::array();
-  for (const Json& owner : metadata_list(secret, "ownerReferences")) {
-    const auto is_same = [&](const Json& one) { return one.value("uid", "") == owner.value("uid", ""); };
-    if (owner.value("apiVersion", "").starts_with("millrace.dev/") && std::none_of(known.begin(), known.end(), is_same))
+  for (const Json& owner : secret.at({"metadata", "ownerReferences"})) {
+    if (owner.value("apiVersion", "").starts_with("millrace.dev/") && !other.is_owned_by(owner.value("uid", "")))
       missing.push_back(owner);
   }
   return missing;
@@ -26,8 +19,7 @@ Json owners_missing_in(const kube::Object& other, const kube::Object& secret) {
 
 bool has_metadata_of(const kube::Object& wanted, const kube::Object& stored) {
   for (const char* const part : {"labels", "annotations"}) {
-    const Json all = metadata_list(wanted, part);
-    for (const auto& one : all.items()) {
+    for (const auto& one : wanted.at({"metadata", part}).items()) {
       if (one.value() != stored.text_at({"metadata", part, one.key()})) return false;
     }
   }

@@ -1,7 +1,5 @@
 #include "operator/controller/execute/status.h"
 
-#include <chrono>
-#include <cstdio>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -31,8 +29,6 @@ const char* word(plan::ConditionStatus status) {
 
 // `blocked` has the order of plan.blocked_by, or is left from an older plan.
 void keep_since(const kube::Object& object, const plan::Plan& plan, Json& blocked, const std::string& now) {
-  const Json before =
-      object.has({"status", "rollout", "blockedBy"}) ? object.json()["status"]["rollout"]["blockedBy"] : Json();
   for (size_t i = 0; i < blocked.size(); ++i) {
     Json& block = blocked[i];
     if (i < plan.blocked_by.size() && plan.blocked_by[i].since_ms >= 0) {
@@ -40,7 +36,7 @@ void keep_since(const kube::Object& object, const plan::Plan& plan, Json& blocke
       continue;
     }
     block["since"] = now;
-    for (const Json& old : before) {
+    for (const Json& old : object.at({"status", "rollout", "blockedBy"})) {
       if (block["rule"] == old.value("rule", "") && block["object"] == old.value("object", "")) {
         block["since"] = old.value("since", now);
       }

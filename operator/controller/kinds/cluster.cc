@@ -93,7 +93,7 @@ void report_failure(const Error& error, Planned& planned) {
   plan::Condition& ready = plan.conditions.front();
   if (is_spec_error(error.code) && (ready.status == plan::ConditionStatus::yes || planned.observed.pods.empty()))
     ready = plan::stalled("InvalidSpec", error.context);
-  const Json blocked = object.json().value("/status/rollout/blockedBy"_json_pointer, Json::array());
+  const Json& blocked = object.at({"status", "rollout", "blockedBy"});
   const bool is_told = std::ranges::any_of(blocked, [&](const Json& one) { return one.value("message", "") == words; });
   if (error.code == Errc::permission_denied && !is_told) plan.notes.push_back({true, "StepRefused", words});
   plan.error = error;

@@ -20,18 +20,13 @@ namespace {
 
 using kube::Json;
 
-std::string field_of(const kube::Object& cluster, std::string_view type, const char* field) {
-  const Json* const condition = cluster.condition(type);
-  return condition == nullptr ? "" : condition->value(field, "");
-}
-
 // The conditions that are better than the truth.
 std::vector<plan::Condition> corrections(const kube::Object& cluster, const plan::ClusterObserved& observed) {
   std::vector<plan::Condition> result;
   const std::optional<plan::Condition> not_ready = plan::why_not_serving(observed);
-  if (not_ready && field_of(cluster, plan::kReady, "status") == "True") result.push_back(*not_ready);
+  if (not_ready && cluster.is_ready()) result.push_back(*not_ready);
   const plan::Condition available = plan::availability(observed);
-  if (available.status != plan::ConditionStatus::yes && field_of(cluster, plan::kAvailable, "status") == "True") {
+  if (available.status != plan::ConditionStatus::yes && cluster.condition_text(plan::kAvailable, "status") == "True") {
     result.push_back(available);
   }
   return result;
@@ -62,7 +57,7 @@ void check_health(const Services& services, const kube::Object& object) {
   if (newest.uid() != object.uid()) return;
   const std::vector<plan::Condition> corrected =
       observed ? corrections(newest, *observed) : std::vector<plan::Condition>();
-  const bool is_at_rest = field_of(newest, plan::kProgressing, "reason") == "UpToDate";
+  const bool is_at_rest = newest.condition_text(plan::kProgressing, "reason") == "UpToDate";
   const bool has_news =
       !corrected.empty() ||
       (observed && is_at_rest &&

@@ -162,7 +162,7 @@ class MirrorPlanner {
         report_(observed.report),
         promotion_(mirror, observed.memory.promotion, context.now_ms) {
     status_.mirror_name = mirror.mirror;
-    if (mirror.object.has({"status", "paused"})) status_.paused = mirror.object.json()["status"]["paused"] == true;
+    if (mirror.object.has({"status", "paused"})) status_.paused = mirror.object.at({"status", "paused"}) == true;
   }
 
   Plan take() {

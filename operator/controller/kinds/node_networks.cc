@@ -16,7 +16,7 @@ constexpr size_t kNodeNetworksBytesMax = 32'000;  // fits into a string of Kafka
 
 std::vector<std::string> pod_networks_of(const kube::Object& node) {
   std::vector<std::string> networks;
-  for (const kube::Json& one : node.json().value("/spec/podCIDRs"_json_pointer, kube::Json::array())) {
+  for (const kube::Json& one : node.at({"spec", "podCIDRs"})) {
     if (one.is_string()) networks.push_back(one.get<std::string>());
   }
   return networks;

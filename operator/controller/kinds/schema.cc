@@ -122,7 +122,7 @@ bool has_reference_cycle(const Pass& pass, const api::KafkaSchema& schema) {
   for (std::vector<kube::Object> open{schema.object}; !open.empty();) {
     const kube::Object one = open.back();
     open.pop_back();
-    for (const kube::Json& json : one.json().value("/spec/references"_json_pointer, kube::Json::array())) {
+    for (const kube::Json& json : one.at({"spec", "references"})) {
       const kube::Object reference(json);
       if (reference.has({"version"})) continue;
       const std::string target =

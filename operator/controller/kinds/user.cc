@@ -162,10 +162,9 @@ Status observe_login(Pass& pass, bool is_foreign, UserObserved& observed) {
   observed.rotates = !rotation.empty() && rotation != marks_of(observed.secret).rotation;
   TRY(find_credentials(pass, observed.secret ? desired::data_of(*observed.secret) : SecretData(), observed));
   // A user that is ready without a Secret is getting its first credentials.
-  const kube::Json* const ready = user.object.condition(plan::kReady);
   observed.had_credentials = was_secret_deleted(observed);
   if (!observed.secret && !generated_credential(observed).empty() && !observed.had_credentials &&
-      !plan::awaits_restore(cluster) && (ready == nullptr || ready->value("status", "") != "True")) {
+      !plan::awaits_restore(cluster) && !user.object.is_ready()) {
     TRY_ASSIGN(const admin::UserAnswer seen,
                pass.kafka->put_user({.name = user.username, .owner = {}, .intent = Intent::look}));
     observed.had_credentials = !seen.rival.empty();
@@ -270,8 +269,7 @@ Plan with_user_status(Plan plan, const Context& context, const api::KafkaUser& u
     if (const auto warning = context.cluster->spec
                                  ? plan::replacement_warning(*secret, *context.cluster->spec, context.now_ms)
                                  : std::nullopt) {
-      const kube::Json* const told = user.object.condition(plan::kWarning);
-      if (told == nullptr || told->value("message", "") != warning->message)
+      if (user.object.condition_text(plan::kWarning, "message") != warning->message)
         plan.notes.push_back({true, warning->reason, warning->message});
       plan.conditions.push_back(*warning);
     }

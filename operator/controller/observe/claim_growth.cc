@@ -1,7 +1,6 @@
 #include "operator/controller/observe/claim_growth.h"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 #include <optional>
 
 #include "operator/controller/observe/observe.h"
@@ -18,9 +17,8 @@ constexpr std::string_view kStillInUse = "currently in-use";  // the resizer's w
 
 // The message of a condition. Nothing if the condition is not true.
 std::optional<std::string> said(const kube::Object& claim, std::string_view type) {
-  const kube::Json* const condition = claim.condition(type);
-  if (condition == nullptr || condition->value("status", "") != "True") return std::nullopt;
-  return condition->value("message", "");
+  if (claim.condition_text(type, "status") != "True") return std::nullopt;
+  return claim.condition_text(type, "message");
 }
 
 plan::Waits by_trouble(const std::string& trouble, plan::Waits if_in_use) {
@@ -42,8 +40,7 @@ void look_at_growth(const kube::Object& claim, plan::ClaimFacts& facts) {
     facts.waits = by_trouble(facts.trouble, is_on_node ? plan::Waits::for_start : plan::Waits::for_detach);
   } else if (is_on_node) {
     facts.waits = plan::Waits::for_start;
-    const kube::Json* const pending = claim.condition("FileSystemResizePending");
-    const std::string since = pending == nullptr ? "" : pending->value("lastTransitionTime", "");
+    const std::string since = claim.condition_text("FileSystemResizePending", "lastTransitionTime");
     facts.waits_since_ms = kube::time_of(since).value_or(0);
   }
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/base/numbers.h"
+#include "broker/base/strings.h"
 #include "operator/controller/observe/claim_growth.h"
 #include "operator/controller/observe/claims.h"
 #include "operator/controller/observe/observe.h"
@@ -32,23 +33,15 @@ constexpr std::string_view kLocalPid = "millrace.dev/local-pid";
 
 int64_t number_of(const std::string& text) { return leading_number<int64_t>(text).value_or(0); }
 
-bool is_ready(const kube::Object& pod) {
-  const Json* const condition = pod.condition("Ready");
-  return condition != nullptr && condition->value("status", "") == "True";
-}
-
 std::string last_line(std::string_view text) {
-  const size_t end = text.find_last_not_of(" \n\r\t");
-  if (end == std::string_view::npos) return "";
-  text = text.substr(0, end + 1);
+  text = trim_end(text, " \n\r\t");
   return std::string(text.substr(text.rfind('\n') + 1));  // without a newline: all of it, as npos + 1 is 0
 }
 
 // Empty if the container is not in the state `waiting`.
 std::string why_waiting(const Json& state) {
-  if (!state.contains("waiting")) return "";
-  const std::string reason = state["waiting"].value("reason", "");
-  const std::string message = state["waiting"].value("message", "");
+  const std::string reason = kube::text_at(state, {"waiting", "reason"});
+  const std::string message = kube::text_at(state, {"waiting", "message"});
   return message.empty() ? reason : reason.empty() ? message : reason + ": " + message;
 }
 
@@ -66,16 +59,16 @@ std::string exit_words(int code) {
 
 // Empty if the container has none.
 std::string memory_limit_of(const kube::Object& pod, const std::string& container) {
-  for (const Json& one : pod.json().value("/spec/containers"_json_pointer, Json::array())) {
-    if (one.value("name", "") == container) return kube::Object(one).text_at({"resources", "limits", "memory"});
+  for (const Json& one : pod.at({"spec", "containers"})) {
+    if (one.value("name", "") == container) return kube::text_at(one, {"resources", "limits", "memory"});
   }
   return "";
 }
 
 // `which` is "state" or "lastState" of the container's status.
 std::string why_ended(const kube::Object& pod, const Json& container, const char* which) {
-  if (!container.contains(which) || !container[which].contains("terminated")) return "";
-  const Json& end = container[which]["terminated"];
+  const Json& end = kube::value_at(container, {which, "terminated"});
+  if (end.is_null()) return "";
   std::string how = end.value("reason", "");
   if (how == "OOMKilled") {  // The log says nothing about that.
     const std::string limit = memory_limit_of(pod, container.value("name", ""));
@@ -89,14 +82,15 @@ std::string why_ended(const kube::Object& pod, const Json& container, const char
   return how + (signal != 0 || code > kBySignal ? "; last log line: " : ": ") + last_words;
 }
 
+bool lacks_node(const kube::Object& pod) { return pod.condition_text("PodScheduled", "status") == "False"; }
+
 std::string trouble_of(const kube::Object& pod) {
-  if (!pod.has({"status", "containerStatuses"}) || pod.json()["status"]["containerStatuses"].empty()) {
-    const Json* const scheduled = pod.condition("PodScheduled");
-    const bool is_waiting = scheduled != nullptr && scheduled->value("status", "") == "False";
-    return is_waiting ? "no node can run the pod: " + scheduled->value("message", "")
-                      : pod.text_at({"status", "message"});
+  const Json& containers = pod.at({"status", "containerStatuses"});
+  if (containers.empty()) {
+    return lacks_node(pod) ? "no node can run the pod: " + pod.condition_text("PodScheduled", "message")
+                           : pod.text_at({"status", "message"});
   }
-  const Json& container = pod.json()["status"]["containerStatuses"][0];
+  const Json& container = containers[0];
   const Json now = container.value("state", Json::object());
   // CrashLoopBackOff only says that the container waits for its next start. Its last end gives the reason.
   std::string waiting = why_waiting(now);
@@ -107,10 +101,11 @@ std::string trouble_of(const kube::Object& pod) {
 
 // The broker's container, which need not be the first: Kubernetes sorts them by name. Empty if there is none yet.
 kube::Object broker_container(const kube::Object& pod) {
-  const Json all = pod.json().value("/status/containerStatuses"_json_pointer, Json::array());
-  const auto named = std::find_if(all.begin(), all.end(),
-                                  [](const Json& one) { return one.value("name", "") == desired::kContainer; });
-  return all.empty() ? kube::Object() : kube::Object(named == all.end() ? all[0] : *named);
+  const Json& all = pod.at({"status", "containerStatuses"});
+  for (const Json& one : all) {
+    if (one.value("name", "") == desired::kContainer) return kube::Object(one);
+  }
+  return all.empty() ? kube::Object() : kube::Object(all[0]);
 }
 
 std::optional<plan::Crash> crash_of(const kube::Object& pod, const kube::Object& container) {
@@ -139,19 +134,17 @@ std::optional<plan::Crash> crash_of(const kube::Object& pod, const kube::Object&
 // The pod of a node that has gone silent is not ready either, but its containers keep their last state.
 bool has_unready_sidecar(const kube::Object& pod) {
   for (const char* const list : {"containerStatuses", "initContainerStatuses"}) {
-    if (!pod.has({"status", list})) continue;
-    const Json& all = pod.json()["status"][list];
+    const Json& all = pod.at({"status", list});
     if (std::any_of(all.begin(), all.end(), [](const Json& one) { return !one.value("ready", true); })) return true;
   }
   return false;
 }
 
 plan::Obstacle obstacle_of(const kube::Object& pod, const kube::Object& container) {
-  if (is_ready(pod) || pod.is_deleting()) return plan::Obstacle::none;
+  if (pod.is_ready() || pod.is_deleting()) return plan::Obstacle::none;
   if (container.json().value("ready", false))
     return has_unready_sidecar(pod) ? plan::Obstacle::not_ready : plan::Obstacle::none;
-  const Json* const scheduled = pod.condition("PodScheduled");
-  if (scheduled != nullptr && scheduled->value("status", "") == "False") return plan::Obstacle::no_node;
+  if (lacks_node(pod)) return plan::Obstacle::no_node;
   if (container.has({"state", "running"})) return plan::Obstacle::not_ready;
   const std::string reason = container.text_at({"state", "waiting", "reason"});
   if (reason.find("Image") != std::string::npos || reason.ends_with("Error")) return plan::Obstacle::refused;
@@ -164,8 +157,7 @@ void add_health(const kube::Object& pod, plan::PodFacts& facts) {
   facts.restarts = container.number_at({"restartCount"});
   facts.crash = crash_of(pod, container);
   facts.obstacle = obstacle_of(pod, container);
-  const Json* const ready = pod.condition("Ready");
-  const std::string changed = ready == nullptr ? "" : kube::Object(*ready).text_at({"lastTransitionTime"});
+  const std::string changed = pod.condition_text("Ready", "lastTransitionTime");
   if (!facts.is_ready) facts.unready_ms = kube::time_of(changed.empty() ? facts.created : changed).value_or(-1);
   for (const std::string& time : {facts.created, changed, container.text_at({"state", "running", "startedAt"})}) {
     facts.since_ms = std::max<int64_t>(facts.since_ms, kube::time_of(time).value_or(-1));
@@ -185,7 +177,7 @@ void add_nodes(kube::Client& kube, const api::KafkaCluster& cluster, std::vector
     const Result<kube::Object> node = kube.get({"Node", "", pod.node});
     if (!node) continue;
     if (cluster.rack) pod.rack = node->label(cluster.rack->topology_key);
-    for (const Json& one : node->json().value("/status/addresses"_json_pointer, Json::array())) {
+    for (const Json& one : node->at({"status", "addresses"})) {
       pod.node_addresses.emplace(one.value("type", ""), one.value("address", ""));
     }
   }
@@ -214,8 +206,8 @@ bool is_empty_request(const kube::Object& claim) {
 
 // True if the object belongs to an earlier KafkaCluster of this name. The garbage collector will delete it soon.
 bool is_about_to_go(const kube::Object& object, const api::KafkaCluster& cluster) {
-  if (object.is_deleting() || cluster.uid.empty() || !object.has({"metadata", "ownerReferences"})) return false;
-  const Json& owners = object.json()["metadata"]["ownerReferences"];
+  if (object.is_deleting() || cluster.uid.empty()) return false;
+  const Json& owners = object.at({"metadata", "ownerReferences"});
   return std::any_of(owners.begin(), owners.end(), [&](const Json& owner) {
     return owner.value("kind", "") == "KafkaCluster" && owner.value("uid", "") != cluster.uid;
   });
@@ -237,10 +229,7 @@ plan::ClaimFacts facts_of_claim(const kube::Object& claim, const api::KafkaClust
                          .is_empty_handed = !claim.annotation(desired::kEmptyHanded).empty(),
                          .is_to_be_replaced = claim.annotation(desired::kReplace) == "true"};
   look_at_growth(claim, facts);
-  if (!claim.has({"metadata", "ownerReferences"})) return facts;
-  for (const Json& owner : claim.json()["metadata"]["ownerReferences"]) {
-    facts.is_owned = facts.is_owned || owner.value("uid", "") == cluster.uid;
-  }
+  facts.is_owned = claim.is_owned_by(cluster.uid);
   return facts;
 }
 
@@ -304,7 +293,7 @@ plan::PodFacts facts_of_pod(const kube::Object& pod) {
                        .broker_tls = pod.annotation(desired::kBrokerTls),
                        .has_operator_listener = desired::has_operator_listener(pod),
                        .keys_hash = pod.annotation(desired::kKeysHash),
-                       .is_ready = is_ready(pod),
+                       .is_ready = pod.is_ready(),
                        .is_deleting = pod.is_deleting(),
                        .is_held = pod.has_finalizer(desired::kHeld),
                        .ends_ms = kube::time_of(pod.text_at({"metadata", "deletionTimestamp"})).value_or(-1),

@@ -30,7 +30,7 @@ struct Home {
 // Nothing if another node could use the volume now or later, such as a new node in the same zone. Drivers for local
 // disks use labels of their own, whose value is the name of the node.
 std::optional<Home> home_of(const kube::Object& volume, const std::string& selected_node) {
-  const Json terms = volume.json().value("/spec/nodeAffinity/required/nodeSelectorTerms"_json_pointer, Json::array());
+  const Json& terms = volume.at({"spec", "nodeAffinity", "required", "nodeSelectorTerms"});
   if (terms.size() != 1) return std::nullopt;
   for (const Json& rule : terms[0].value("matchExpressions", Json::array())) {
     const Json values = rule.value("values", Json::array());
@@ -45,9 +45,8 @@ std::optional<Home> home_of(const kube::Object& volume, const std::string& selec
 // Whether an administrator has declared that the node is off. Kubernetes then deletes its pods by the same rule. A node
 // that is only not ready may still run them.
 bool is_out_of_service(const kube::Object& node) {
-  const Json* const ready = node.condition("Ready");
-  if (ready != nullptr && ready->value("status", "") == "True") return false;
-  const Json taints = node.json().value("/spec/taints"_json_pointer, Json::array());
+  if (node.is_ready()) return false;
+  const Json& taints = node.at({"spec", "taints"});
   return std::any_of(taints.begin(), taints.end(),
                      [](const Json& taint) { return taint.value("key", "") == kOutOfService; });
 }

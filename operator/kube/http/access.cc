@@ -22,9 +22,9 @@ Error wrong(const std::string& where, const std::string& what) {
 
 // The member of an object as text, also if YAML takes it for a number, like the name 123. "" if there is none.
 std::string word(const Json& object, const std::string& name) {
-  const auto found = object.is_object() ? object.find(name) : object.end();
-  if (found == object.end() || found->is_null()) return {};
-  return found->is_string() ? found->get<std::string>() : found->is_structured() ? std::string() : found->dump();
+  const Json& value = value_at(object, {name});
+  if (value.is_null() || value.is_structured()) return {};
+  return value.is_string() ? value.get<std::string>() : value.dump();
 }
 
 // A cluster, user or context of a kubeconfig. File names in it are relative to the kubeconfig `file`.
@@ -64,8 +64,7 @@ class Kubeconfig {
   // A list has the form [{name: …, cluster: {…}}]; here `list` is "clusters" and `kind` is "cluster".
   Result<Entry> find(const std::string& list, const std::string& kind, const std::string& name) const {
     for (const auto& [path, object] : files_) {
-      if (!object.has({list})) continue;
-      for (const Json& one : object.json()[list]) {
+      for (const Json& one : object.at({list})) {
         if (word(one, "name") != name) continue;
         std::string words = kind;
         words.append(" ").append(name).append(" in ").append(path);
@@ -88,8 +87,7 @@ class Kubeconfig {
   std::string others(const std::string& list) const {
     std::string names;
     for (const auto& [path, object] : files_) {
-      if (!object.has({list})) continue;
-      for (const Json& one : object.json()[list]) {
+      for (const Json& one : object.at({list})) {
         names.append(names.empty() ? "" : ", ").append(word(one, "name"));
       }
     }
@@ -113,10 +111,7 @@ class Kubeconfig {
     return path.empty() || path.front() == '/' ? path : io::join_path(io::parent_path(entry.file), path);
   }
   static std::string text(const Entry& entry, const std::string& name) { return word(entry.value, name); }
-  static bool flag(const Entry& entry, const std::string& name) {
-    const auto found = entry.value.find(name);
-    return found != entry.value.end() && found->is_boolean() && found->get<bool>();
-  }
+  static bool flag(const Entry& entry, const std::string& name) { return value_at(entry.value, {name}) == true; }
 
  private:
   explicit Kubeconfig(io::FileSystem& fs) : fs_(fs) {}
@@ -155,7 +150,7 @@ Result<ExecPlugin::Input> read_input(const Entry& user, const std::string& mode)
 
 Result<ExecPlugin> read_exec(const Entry& user) {
   const Json& given = user.value["exec"];
-  if (!given.is_object() || !given.contains("command") || !given["command"].is_string()) {
+  if (!value_at(given, {"command"}).is_string()) {
     return wrong(user.words, "exec has no command");
   }
   ExecPlugin plugin{.argv = {given["command"].get<std::string>()},

@@ -12,8 +12,7 @@ namespace {
 // Names the disruption budgets that refused an eviction. The status message leaves them out.
 std::string budgets_in(const Object& status) {
   std::string result;
-  if (!status.has({"details", "causes"})) return result;
-  for (const Json& cause : status.json()["details"]["causes"]) {
+  for (const Json& cause : status.at({"details", "causes"})) {
     if (cause.value("reason", "") == "DisruptionBudget") result += " " + cause.value("message", "");
   }
   return result;

@@ -72,13 +72,11 @@ Result<ApiClient::Listed> ApiClient::list_pages(const kube::Kind& kind, const st
         target + "&limit=" + std::to_string(page_objects) + (next.empty() ? "" : "&continue=" + next);
     TRY_ASSIGN(const Object list,
                exchange({.method = "GET", .target = page, .body = ""}, "list of " + std::string(kind.plural)));
-    if (list.has({"items"})) {
-      for (Json item : list.json()["items"]) {
-        // Items of a list have no kind and apiVersion of their own.
-        item["kind"] = std::string(kind.name);
-        item["apiVersion"] = std::string(kind.api_version);
-        result.objects.push_back(trimmed(std::move(item)));
-      }
+    for (Json item : list.at({"items"})) {
+      // Items of a list have no kind and apiVersion of their own.
+      item["kind"] = std::string(kind.name);
+      item["apiVersion"] = std::string(kind.api_version);
+      result.objects.push_back(trimmed(std::move(item)));
     }
     if (instead_of_keeping) {
       for (const Object& object : std::exchange(result.objects, {})) instead_of_keeping(object);
