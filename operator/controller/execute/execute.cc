@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/base/strings.h"
 #include "broker/base/uuid.h"
 #include "operator/controller/execute/budgets.h"
 #include "operator/controller/logger.h"
@@ -22,6 +23,12 @@ constexpr std::string_view kHolder = "millrace-operator-holds";  // field manage
 // Treats the error `so_already` as success, because the wanted state exists.
 Status unless_so(Status status, Errc so_already) {
   return !status && status.error().code == so_already ? ok() : std::move(status);
+}
+
+std::vector<admin::ConfigChange> config_changes(const auto& by_key) {
+  std::vector<admin::ConfigChange> changes;
+  for (const auto& [key, value] : by_key) changes.push_back({key, value});
+  return changes;
 }
 
 class Executor {
@@ -56,8 +63,7 @@ class Executor {
     if (is_held(pod)) TRY((*this)(plan::ReleasePod{step.name, step.uid}));
     const Result<std::vector<kube::Object>> budgets = budgets_of(clients_.kube, pod);
     if (!budgets || budgets->size() < 2) return evicted;
-    std::string names;
-    for (const kube::Object& budget : *budgets) names += (names.empty() ? "" : ", ") + budget.name();
+    const std::string names = join(*budgets, ", ", [](const kube::Object& budget) { return budget.name(); });
     return Error{Errc::overloaded, "pod " + step.name + " is selected by several PodDisruptionBudgets, so Kubernetes " +
                                        "refuses to evict it, also when its node is drained: " + names +
                                        ". Delete those that the operator did not create"};
@@ -74,10 +80,8 @@ class Executor {
     return ok();
   }
   Status operator()(const plan::AlterBrokerConfig& step) {
-    std::vector<admin::ConfigChange> changes;
-    for (const auto& [key, value] : step.changes) changes.push_back({key, value});
     return kafka().alter_config({admin::ConfigResource::Type::broker, step.broker ? std::to_string(*step.broker) : ""},
-                                changes);
+                                config_changes(step.changes));
   }
   Status operator()(const plan::ReturnLeaderships& step) {
     return unless_so(kafka().elect_preferred(BrokerId(step.broker)), Errc::unsupported_version);
@@ -92,10 +96,7 @@ class Executor {
     TRY_ASSIGN(const Uuid directory, Uuid::parse(step.directory));
     return unless_so(kafka().remove_voter(BrokerId(step.broker), directory), Errc::voter_not_found);
   }
-  Status operator()(const plan::RemoveBroker& step) {
-    TRY(clients_.kube.apply(step.set, kube::kFieldManager));
-    return ok();
-  }
+  Status operator()(const plan::RemoveBroker& step) { return apply(step.set, kube::kFieldManager); }
   Status operator()(const plan::UnregisterBroker& step) {
     return unless_so(brokers().unregister(BrokerId(step.broker)), Errc::broker_not_registered);
   }
@@ -115,32 +116,25 @@ class Executor {
   Status operator()(const plan::NoteRestart& step) {
     kube::Json metadata = metadata_of(step.claim, step.uid);
     metadata["annotations"] = {{std::string(desired::kRestartedFor), step.size}};
-    TRY(clients_.kube.apply(object_with("PersistentVolumeClaim", std::move(metadata)), "millrace-operator-restarts"));
-    return ok();
+    return apply(object_with("PersistentVolumeClaim", std::move(metadata)), "millrace-operator-restarts");
   }
   Status operator()(const plan::HoldPod& step) {
     kube::Json metadata = metadata_of(step.name, step.uid);
     metadata["finalizers"] = kube::Json::array({std::string(desired::kHeld)});
-    TRY(clients_.kube.apply(object_with("Pod", std::move(metadata)), kHolder));
-    return ok();
+    return apply(object_with("Pod", std::move(metadata)), kHolder);
   }
   Status operator()(const plan::ReleasePod& step) {
-    TRY(clients_.kube.apply(object_with("Pod", metadata_of(step.name, step.uid)), kHolder));
-    return ok();
+    return apply(object_with("Pod", metadata_of(step.name, step.uid)), kHolder);
   }
   Status operator()(const plan::ReplaceSet& step) {
     TRY(kube::unless_gone(clients_.kube.remove_with(step.set.key(), {.uid = step.uid, .keeps_owned = true})));
     if (clients_.kube.get(step.set.key())) {
       return Error{Errc::conflict, step.set.key().to_string() + " has not released its pods yet"};
     }
-    TRY(clients_.kube.apply(step.set, kube::kFieldManager));
-    return ok();
+    return apply(step.set, kube::kFieldManager);
   }
   // Uses a field manager of its own. Otherwise it would remove the fields that GrowClaim applied.
-  Status operator()(const plan::MarkClaim& step) {
-    TRY(clients_.kube.apply(step.claim, "millrace-operator-claims"));
-    return ok();
-  }
+  Status operator()(const plan::MarkClaim& step) { return apply(step.claim, "millrace-operator-claims"); }
   Status operator()(const plan::DeleteClaim& step) {
     const kube::ObjectKey claim{"PersistentVolumeClaim", object_.name_space(), step.name};
     return kube::unless_gone(clients_.kube.remove_with(claim, {.uid = step.uid, .version = step.version}));
@@ -172,9 +166,7 @@ class Executor {
     return kafka().reassign(step.name, placement);
   }
   Status operator()(const plan::AlterTopicConfig& step) {
-    std::vector<admin::ConfigChange> changes;
-    for (const auto& [key, value] : step.changes) changes.push_back({key, value});
-    return kafka().alter_config(admin::topic_resource(step.name), changes);
+    return kafka().alter_config(admin::topic_resource(step.name), config_changes(step.changes));
   }
   Status operator()(const plan::SetTopicOwner& step) { return kafka().set_owner(step.name, step.name_space); }
   Status operator()(const plan::DeleteTopic& step) {
@@ -191,6 +183,10 @@ class Executor {
   }
 
  private:
+  Status apply(const kube::Object& object, std::string_view manager) {
+    TRY(clients_.kube.apply(object, manager));
+    return ok();
+  }
   // The uid excludes a later object of this name.
   kube::Json metadata_of(const std::string& name, const std::string& uid) const {
     return {{"name", name}, {"namespace", object_.name_space()}, {"uid", uid}};
@@ -205,10 +201,9 @@ class Executor {
     // The operator has the right to list claims, but not to get one.
     TRY_ASSIGN(const std::vector<kube::Object> claims,
                clients_.kube.list("PersistentVolumeClaim", object_.name_space(), {}));
-    const bool is_going = std::any_of(claims.begin(), claims.end(), [&](const kube::Object& claim) {
-      return claim.name() == name && claim.is_deleting();
-    });
-    return is_going ? Status(Error{Errc::conflict, "claim " + name + " is being deleted"}) : ok();
+    const auto claim = std::ranges::find(claims, name, &kube::Object::name);
+    if (claim == claims.end() || !claim->is_deleting()) return ok();
+    return Error{Errc::conflict, "claim " + name + " is being deleted"};
   }
   // The cluster's own budget lets drains take one broker at a time. The controller allows the restarts of a group.
   bool has_only_own_budget(const kube::ObjectKey& pod) {

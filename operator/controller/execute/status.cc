@@ -16,15 +16,8 @@ using kube::Json;
 namespace {
 
 const char* word(plan::ConditionStatus status) {
-  switch (status) {
-    case plan::ConditionStatus::yes:
-      return "True";
-    case plan::ConditionStatus::no:
-      return "False";
-    case plan::ConditionStatus::unknown:
-      return "Unknown";
-  }
-  return "Unknown";
+  if (status == plan::ConditionStatus::unknown) return "Unknown";
+  return status == plan::ConditionStatus::yes ? "True" : "False";
 }
 
 // `blocked` has the order of plan.blocked_by, or is left from an older plan.

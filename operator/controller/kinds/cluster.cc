@@ -5,12 +5,12 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "broker/base/strings.h"
 #include "operator/controller/execute/events.h"
 #include "operator/controller/execute/spec_errors.h"
 #include "operator/controller/execute/status.h"
 #include "operator/controller/kinds/cluster_keys.h"
 #include "operator/controller/kinds/console_pass.h"
-#include "operator/controller/kinds/health_checks.h"
 #include "operator/controller/kinds/kinds.h"
 #include "operator/controller/kinds/node_networks.h"
 #include "operator/controller/logger.h"
@@ -163,8 +163,7 @@ class ClusterPass {
     if (!plan.steps.empty()) {
       if (observed.kafka.is_reachable) {
         TRY_ASSIGN(pass_.kafka, client_of(services_.clients, *cluster, observed.pods));
-        TRY_ASSIGN(pass_.brokers,
-                   brokers_of(services_.clients, *cluster, observed.pods, plan::cluster_id_of(*cluster, observed)));
+        TRY_ASSIGN(pass_.brokers, brokers_of(services_.clients, *cluster, observed));
       }
       memory_.pause.reset();
       return memory_.running.emplace(std::move(planned)).plan;
@@ -205,9 +204,7 @@ class ClusterPass {
   }
 
   Result<Plan> after_steps(Planned planned) {
-    std::string steps;
-    for (const plan::Step& step : planned.plan.steps)
-      steps.append(steps.empty() ? "" : ", ").append(plan::to_string(step));
+    const std::string steps = join(planned.plan.steps, ", ", [](const auto& step) { return plan::to_string(step); });
     planned.plan.steps.clear();
     planned.plan.notes.clear();
     const std::string versioned = steps + std::to_string(pass_.object.generation());
@@ -309,8 +306,7 @@ class ClusterPass {
         warn({true, "RestoredUsersNotAdmitted",
               "restored users such as " + users.front().name +
                   " belong to namespaces that spec.userNamespaces does not list, and will be removed when the restore "
-                  "is "
-                  "completed. To keep them, create their KafkaUsers in the cluster's namespace, or list their "
+                  "is completed. To keep them, create their KafkaUsers in the cluster's namespace, or list their "
                   "namespaces"});
         return false;
       }

@@ -52,11 +52,11 @@ class Keeper {
   bool have_brokers_followed(KafkaClients& clients, const desired::Authorities& authorities, const SecretData& keys) {
     const Result<tls::Material> material = desired::material_of(keys);
     if (!material || keys.get(desired::kBrokerTruststore) != authorities.of_brokers.trusted()) return false;
-    const auto brokers = brokers_of(clients, cluster_, observed_.pods, plan::cluster_id_of(cluster_, observed_));
+    const auto brokers = brokers_of(clients, cluster_, observed_);
     if (!brokers) return false;
     const std::vector<Result<rpc::BrokerSelf>> all = (*brokers)->ask_each();
     const std::string digest = rpc::digest_of(*material);
-    return std::count_if(all.begin(), all.end(), [&](const auto& one) { return one && one->keys_digest == digest; }) >=
+    return std::ranges::count_if(all, [&](const auto& one) { return one && one->keys_digest == digest; }) >=
            cluster_.replicas;
   }
 
@@ -118,8 +118,7 @@ Result<KeptKeys> write_keys(kube::Client& kube, KafkaClients& clients, const api
                                           .broker_keystore = facts.present.get(desired::kBrokerKeystore),
                                           .now_ms = now_ms}));
   if (are_first) {
-    authorities.replace_lost_ones = std::any_of(observed.claims.begin(), observed.claims.end(),
-                                                [](const plan::ClaimFacts& claim) { return claim.has_log; });
+    authorities.replace_lost_ones = std::ranges::any_of(observed.claims, &plan::ClaimFacts::has_log);
     authorities.precede_restore = cluster.restore_from.has_value();
   }
   // The other Secrets follow from this one, so it comes first.

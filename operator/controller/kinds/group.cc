@@ -32,9 +32,7 @@ struct StoredGroup {
   std::string wanted_refusal;
   std::string used_refusal;
 };
-struct GroupObserved {
-  Result<StoredGroup> stored;  // An error matters only if the plan needs it.
-};
+using GroupObserved = Result<StoredGroup>;  // An error matters only if the plan needs it.
 
 admin::ConfigResource group_resource(const api::KafkaGroup& group) {
   return {admin::ConfigResource::Type::group, group.group};
@@ -66,7 +64,7 @@ Result<StoredGroup> read_group(Pass& pass, const api::KafkaGroup& group) {
 }
 
 Result<GroupObserved> observe_group(Pass& pass, const api::KafkaGroup& group) {
-  return GroupObserved{read_group(pass, group)};
+  return Result<GroupObserved>(read_group(pass, group));
 }
 
 kube::Object group_status(const std::optional<std::string>& name, const std::set<std::string>& keys) {
@@ -149,8 +147,8 @@ Result<Plan> plan_group(const Context& context, const api::KafkaGroup& group, co
         (rival != nullptr && plan::applied_keys(*rival).contains(kLettersKey))) {
       return plan;
     }
-    TRY(observed.stored);
-    hold_letters(group, *observed.stored, context.refusal->message, plan);
+    TRY(observed);
+    hold_letters(group, *observed, context.refusal->message, plan);
     return plan;
   }
   if (context.rivals_ahead > 0 && !group.is_deleting) {
@@ -159,7 +157,7 @@ Result<Plan> plan_group(const Context& context, const api::KafkaGroup& group, co
                                             ". Delete one of the two KafkaGroups; the group keeps its progress")};
     return plan;
   }
-  TRY_ASSIGN(const StoredGroup stored, Result<StoredGroup>(observed.stored));
+  TRY_ASSIGN(const StoredGroup stored, observed);
   if (stored.wanted_refusal.empty()) return plan_configuration(context, group, stored);
   plan.status.reset();
   hold_letters(group, stored, stored.used_refusal, plan);

@@ -1,9 +1,9 @@
-#include "operator/controller/kinds/health_checks.h"
 
 #include <nlohmann/json.hpp>
 #include <utility>
 
 #include "operator/controller/execute/status.h"
+#include "operator/controller/kinds/kinds.h"
 #include "operator/controller/logger.h"
 #include "operator/controller/observe/observe.h"
 #include "operator/kube/time.h"

@@ -131,10 +131,10 @@ void MirrorPromotion::fail(const std::string& why) { enter(kFailed, why); }
 
 std::optional<plan::Condition> MirrorPromotion::obstacle() const {
   if (!is_requested()) return std::nullopt;
-  const std::string ready(plan::kReady), message = status_->message.value_or("");
-  if (is_due()) return plan::Condition{ready, plan::ConditionStatus::no, "Promoting", message};
+  const std::string message = status_->message.value_or("");
+  if (is_due()) return plan::waiting("Promoting", message);
   if (!is_in(kFailed) && !is_in(kInterrupted)) return std::nullopt;
-  return plan::Condition{ready, plan::ConditionStatus::no, "Promotion" + status_->phase, message + kHowToRetry, true};
+  return plan::stalled("Promotion" + status_->phase, message + kHowToRetry);
 }
 
 std::optional<plan::Condition> MirrorPromotion::warning() const {

@@ -43,12 +43,9 @@ void ClientPool<Client>::take_back(const kube::ObjectKey& cluster, const std::st
 
 template <class Client>
 void ClientPool<Client>::forget(const kube::ObjectKey& cluster) {
-  Kept gone;  // closed without the lock
+  typename decltype(kept_)::node_type gone;  // closed without the lock
   const MutexLock lock(mutex_);
-  if (const auto kept = kept_.find(cluster); kept != kept_.end()) {
-    gone = std::move(kept->second);
-    kept_.erase(kept);
-  }
+  gone = kept_.extract(cluster);
 }
 
 Result<LentKafka> KafkaClients::of(const kube::ObjectKey& cluster, const std::string& bootstrap) {

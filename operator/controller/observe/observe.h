@@ -14,8 +14,6 @@
 
 namespace millrace::controller {
 
-class Claims;
-
 // Reads the facts that the API server has about a cluster. Errors are those of kube::Client.
 Result<plan::ClusterObserved> observe_objects(kube::Client& kube, const api::KafkaCluster& cluster);
 // Adds the facts that the brokers have. Problems with the Kafka cluster are facts, not errors.
@@ -25,20 +23,20 @@ void observe_brokers(KafkaClients& clients, const api::KafkaCluster& cluster, pl
 Status find_missing_dependencies(kube::Client& kube, const std::string& name_space,
                                  const std::set<plan::PodDependency>& all, plan::ClusterObserved& observed);
 
+// The claim of a pod's volume among those of its cluster; null if there is none.
+const kube::Object* claim_of(const std::vector<kube::Object>& claims, const plan::PodFacts& pod);
+
 // Reads the facts that only Events have: why the StatefulSet lacks pods, and why a pod has no volume.
-void explain_by_events(kube::Client& kube, Claims& claims, const api::KafkaCluster& cluster,
+void explain_by_events(kube::Client& kube, const std::vector<kube::Object>& claims, const api::KafkaCluster& cluster,
                        plan::ClusterObserved& observed);
 
 // Finds the pods that wait for a node that is gone with their volumes. Reads nothing while all pods have nodes, or if
 // the specification does not ask to replace lost volumes.
-Status find_lost_nodes(kube::Client& kube, Claims& claims, const api::KafkaCluster& cluster,
+Status find_lost_nodes(kube::Client& kube, const std::vector<kube::Object>& claims, const api::KafkaCluster& cluster,
                        plan::ClusterObserved& observed);
 
 // The message of the newest event with this reason about an object. Empty if there is none since `since`, in RFC 3339.
 std::string last_event(kube::Client& kube, std::string_view reason, const kube::ObjectKey& about, std::string since);
-
-// Reads the additional facts that the plan asks for, mostly over Kafka's protocol.
-void look_further(KafkaClients& clients, const api::KafkaCluster& cluster, plan::ClusterObserved& observed);
 
 // Lifetime of a permit that is not released. It is longer than a restart, and short enough if the operator has crashed.
 // If a permit expires early, nothing is lost: the controller grants the next one only when all replicas are in sync.
@@ -51,9 +49,7 @@ plan::ControllerReply ask(KafkaClients& clients, const api::KafkaCluster& cluste
                           const plan::ClusterObserved& observed, const plan::Question& question);
 // The client for the ready brokers of the cluster. Error: connection_refused if no broker is ready.
 Result<LentBrokers> brokers_of(KafkaClients& clients, const api::KafkaCluster& cluster,
-                               const std::vector<plan::PodFacts>& pods, const std::string& cluster_id);
-// Address of a pod's broker for other brokers and operators; the host is "" while it is unknown.
-io::Endpoint rpc_address(const api::KafkaCluster& cluster, const plan::PodFacts& pod);
+                               const plan::ClusterObserved& observed);
 // The namespace that owns a topic; "" if none does, or if there is no such topic.
 Result<std::string> owner_of_topic(admin::Client& kafka, const std::string& topic);
 

@@ -7,6 +7,7 @@
 #include "operator/desired/names.h"
 #include "operator/desired/security.h"
 #include "operator/plan/cluster/cluster_restart.h"
+#include "operator/plan/cluster_data.h"
 #include "operator/plan/cluster_plan.h"
 #include "operator/plan/rollout/cluster_rollout.h"
 
@@ -17,6 +18,40 @@ namespace {
 // While a call waits, passes over other clusters and the operator's stop may wait, too.
 constexpr std::chrono::milliseconds kCallTime{5'000};
 constexpr std::chrono::milliseconds kAttemptTime{2'000};
+
+// Address of a pod's broker for other brokers and operators; the host is "" while it is unknown.
+io::Endpoint rpc_address(const api::KafkaCluster& cluster, const plan::PodFacts& pod) {
+  if (pod.local_ports.empty()) return {desired::pod_host(cluster, pod.ordinal), desired::kRpcPort};
+  const auto port = pod.local_ports.find(std::string(desired::kRpcPortName));
+  if (port == pod.local_ports.end()) return {};
+  return {"127.0.0.1", static_cast<uint16_t>(port->second)};
+}
+
+Result<LentBrokers> brokers_among(KafkaClients& clients, const api::KafkaCluster& cluster,
+                                  const plan::ClusterObserved& observed, const std::vector<plan::PodFacts>& pods) {
+  admin::ClusterAdminOptions options{
+      .cluster_id = plan::cluster_id_of(cluster, observed), .timeout = kCallTime, .attempt_timeout = kAttemptTime};
+  for (const plan::PodFacts& pod : pods) {
+    const io::Endpoint address = rpc_address(cluster, pod);
+    if (pod.is_ready && !address.host.empty()) options.brokers.push_back(address);
+  }
+  if (options.brokers.empty()) return Error{Errc::connection_refused, "no broker is ready yet"};
+  // Beside a broker without TLS, all brokers accept plain text. But its pod may be left over from a deleted cluster.
+  const auto is_plain = [](const plan::PodFacts& pod) { return pod.broker_tls.empty(); };
+  const auto needs_tls = [](const plan::PodFacts& pod) {
+    return pod.is_ready && desired::broker_tls_of(pod.broker_tls) == desired::BrokerTls::require;
+  };
+  const bool has_tls = std::ranges::none_of(pods, is_plain) || std::ranges::any_of(pods, needs_tls);
+  return clients.brokers_of({"KafkaCluster", cluster.name_space, cluster.name}, options, has_tls);
+}
+
+// A broker that has just come back answers before its pod is known to be ready.
+Result<LentBrokers> running_brokers(KafkaClients& clients, const api::KafkaCluster& cluster,
+                                    const plan::ClusterObserved& observed) {
+  std::vector<plan::PodFacts> running = observed.pods;
+  for (plan::PodFacts& pod : running) pod.is_ready = !pod.is_deleting;
+  return brokers_among(clients, cluster, observed, running);
+}
 
 std::string word(metadata::StopRule rule) {
   switch (rule) {
@@ -131,7 +166,7 @@ void ask_it_itself(KafkaClients& clients, const api::KafkaCluster& cluster, cons
   if (known == nullptr) return;
   plan::PodFacts pod = *known;
   pod.is_ready = true;
-  const auto client = brokers_of(clients, cluster, {pod}, plan::cluster_id_of(cluster, observed));
+  const auto client = brokers_among(clients, cluster, observed, {pod});
   if (!client) return;
   plan::ControllerReply its{.question = answer.question};
   ask_to_stop(**client, cluster, observed, its);
@@ -143,7 +178,7 @@ void ask_it_itself(KafkaClients& clients, const api::KafkaCluster& cluster, cons
 }
 
 void add_sizes(KafkaClients& clients, const api::KafkaCluster& cluster, plan::ClusterObserved& observed) {
-  const auto client = brokers_of(clients, cluster, observed.pods, plan::cluster_id_of(cluster, observed));
+  const auto client = brokers_of(clients, cluster, observed);
   if (!client) return;
   for (const Result<rpc::BrokerSelf>& self : (*client)->ask_each()) {
     if (self) observed.kafka.log_bytes[self->id] = self->log_bytes;
@@ -152,15 +187,37 @@ void add_sizes(KafkaClients& clients, const api::KafkaCluster& cluster, plan::Cl
 
 void add_forecast(KafkaClients& clients, const api::KafkaCluster& cluster, int32_t brokers,
                   plan::ClusterObserved& observed) {
-  const auto client = brokers_of(clients, cluster, observed.pods, plan::cluster_id_of(cluster, observed));
+  const auto client = brokers_of(clients, cluster, observed);
   if (!client) return;
   if (Result<metadata::BalancePreview> forecast = (*client)->preview_balance({brokers})) {
     observed.forecast = *std::move(forecast);
   }
 }
 
-}  // namespace
+// Asks the brokers for their logs only if there are volumes without a broker, or if volumes may have been lost.
+plan::KeptFacts kept_facts(KafkaClients& clients, const api::KafkaCluster& cluster,
+                           const plan::ClusterObserved& observed) {
+  plan::KeptFacts kept;
+  if (!observed.claims.empty()) kept.brokers = observed.claims.back().ordinal + 1;
+  const bool may_lack_some = plan::has_log(cluster, observed);
+  if (!may_lack_some && kept.brokers <= plan::followed(cluster, observed).replicas) return kept;
+  const auto brokers = running_brokers(clients, cluster, observed);
+  if (!brokers) return kept;
+  std::pair<int64_t, int64_t> newest{-1, -1};
+  for (const Result<rpc::BrokerSelf>& broker : (*brokers)->ask_each()) {
+    if (!broker) continue;
+    const rpc::QuorumSelf& log = broker->quorum;
+    kept.logs.push_back({broker->id.value(), log.last, log.last_term, log.is_log_aside});
+    if (std::pair(log.last_term, log.last) <= newest) continue;
+    newest = {log.last_term, log.last};
+    kept.voters.clear();
+    for (const metadata::VoterImage& voter : log.voters) kept.voters.push_back(voter.id.value());
+  }
+  std::sort(kept.logs.begin(), kept.logs.end(), [](const auto& a, const auto& b) { return a.broker < b.broker; });
+  return kept;
+}
 
+// Reads the additional facts that the plan asks for, mostly over Kafka's protocol.
 void look_further(KafkaClients& clients, const api::KafkaCluster& cluster, plan::ClusterObserved& observed) {
   const plan::NeededFacts needed = plan::needed_facts(cluster, observed);
   if (needed.sizes) add_sizes(clients, cluster, observed);
@@ -186,34 +243,16 @@ void look_further(KafkaClients& clients, const api::KafkaCluster& cluster, plan:
   }
 }
 
-io::Endpoint rpc_address(const api::KafkaCluster& cluster, const plan::PodFacts& pod) {
-  if (pod.local_ports.empty()) return {desired::pod_host(cluster, pod.ordinal), desired::kRpcPort};
-  const auto port = pod.local_ports.find(std::string(desired::kRpcPortName));
-  if (port == pod.local_ports.end()) return {};
-  return {"127.0.0.1", static_cast<uint16_t>(port->second)};
-}
+}  // namespace
 
 Result<LentBrokers> brokers_of(KafkaClients& clients, const api::KafkaCluster& cluster,
-                               const std::vector<plan::PodFacts>& pods, const std::string& cluster_id) {
-  admin::ClusterAdminOptions options{.cluster_id = cluster_id, .timeout = kCallTime, .attempt_timeout = kAttemptTime};
-  for (const plan::PodFacts& pod : pods) {
-    const io::Endpoint address = rpc_address(cluster, pod);
-    if (pod.is_ready && !address.host.empty()) options.brokers.push_back(address);
-  }
-  if (options.brokers.empty()) return Error{Errc::connection_refused, "no broker is ready yet"};
-  // Beside a broker without TLS, all brokers accept plain text. But its pod may be left over from a deleted cluster.
-  const auto is_plain = [](const plan::PodFacts& pod) { return pod.broker_tls.empty(); };
-  const auto needs_tls = [](const plan::PodFacts& pod) {
-    return pod.is_ready && desired::broker_tls_of(pod.broker_tls) == desired::BrokerTls::require;
-  };
-  const bool has_tls =
-      std::none_of(pods.begin(), pods.end(), is_plain) || std::any_of(pods.begin(), pods.end(), needs_tls);
-  return clients.brokers_of({"KafkaCluster", cluster.name_space, cluster.name}, options, has_tls);
+                               const plan::ClusterObserved& observed) {
+  return brokers_among(clients, cluster, observed, observed.pods);
 }
 
 plan::KafkaFacts kafka_facts(KafkaClients& clients, const api::KafkaCluster& cluster,
                              const plan::ClusterObserved& observed) {
-  const auto client = brokers_of(clients, cluster, observed.pods, plan::cluster_id_of(cluster, observed));
+  const auto client = brokers_of(clients, cluster, observed);
   if (!client) return {.error = client.error().to_string()};
   const Result<metadata::ClusterReport> state = (*client)->describe();
   if (!state) return {.error = state.error().to_string()};
@@ -239,13 +278,8 @@ plan::KafkaFacts kafka_facts(KafkaClients& clients, const api::KafkaCluster& clu
 plan::ControllerReply ask(KafkaClients& clients, const api::KafkaCluster& cluster,
                           const plan::ClusterObserved& observed, const plan::Question& question) {
   plan::ControllerReply answer{.question = question};
-  auto client = brokers_of(clients, cluster, observed.pods, plan::cluster_id_of(cluster, observed));
-  if (!client) {
-    // The list of pods may be outdated. A broker that has just come back answers before its pod is known to be ready.
-    std::vector<plan::PodFacts> running = observed.pods;
-    for (plan::PodFacts& pod : running) pod.is_ready = !pod.is_deleting;
-    client = brokers_of(clients, cluster, running, plan::cluster_id_of(cluster, observed));
-  }
+  auto client = brokers_of(clients, cluster, observed);
+  if (!client) client = running_brokers(clients, cluster, observed);  // The list of pods may be outdated.
   if (!client) {
     answer.error = client.error().to_string();
     return answer;
@@ -263,6 +297,12 @@ plan::ControllerReply ask(KafkaClients& clients, const api::KafkaCluster& cluste
       break;
   }
   return answer;
+}
+
+void observe_brokers(KafkaClients& clients, const api::KafkaCluster& cluster, plan::ClusterObserved& observed) {
+  observed.kafka = kafka_facts(clients, cluster, observed);
+  if (!observed.kafka.is_certain()) observed.kept = kept_facts(clients, cluster, observed);
+  look_further(clients, cluster, observed);
 }
 
 }  // namespace millrace::controller

@@ -7,7 +7,6 @@
 #include "broker/base/numbers.h"
 #include "broker/base/strings.h"
 #include "operator/controller/observe/claim_growth.h"
-#include "operator/controller/observe/claims.h"
 #include "operator/controller/observe/observe.h"
 #include "operator/desired/keys.h"
 #include "operator/desired/made.h"
@@ -164,11 +163,6 @@ void add_health(const kube::Object& pod, plan::PodFacts& facts) {
   }
 }
 
-bool asks_for_nodes(const api::KafkaCluster& cluster) {
-  return cluster.rack || std::any_of(cluster.listeners.begin(), cluster.listeners.end(),
-                                     [](const auto& listener) { return !listener.advertised.node_address.empty(); });
-}
-
 // Adds the rack and the addresses of each pod's node. If a node cannot be read, they stay empty, and the plan reports
 // that.
 void add_nodes(kube::Client& kube, const api::KafkaCluster& cluster, std::vector<plan::PodFacts>& pods) {
@@ -240,9 +234,17 @@ Status check_owner(const kube::Object& object, const api::KafkaCluster& cluster)
   return Error{Errc::conflict, object.key().to_string() + " of an earlier KafkaCluster with this name still exists"};
 }
 
-Status look_at_claims(Claims& claims, const api::KafkaCluster& cluster, plan::ClusterObserved& observed) {
-  TRY_ASSIGN(const std::vector<kube::Object>* const all, claims.get());
-  for (const kube::Object& claim : *all) {
+// Claims are recognized by the names that the StatefulSet uses, not by their labels: a restored copy of a claim may
+// have the same labels, and a claim created by hand may have none.
+Result<std::vector<kube::Object>> list_claims(kube::Client& kube, const api::KafkaCluster& cluster) {
+  TRY_ASSIGN(std::vector<kube::Object> all, kube.list("PersistentVolumeClaim", cluster.name_space, {}));
+  std::erase_if(all, [&](const kube::Object& claim) { return !desired::ordinal_of_claim(cluster.name, claim.name()); });
+  return all;
+}
+
+Status look_at_claims(const std::vector<kube::Object>& claims, const api::KafkaCluster& cluster,
+                      plan::ClusterObserved& observed) {
+  for (const kube::Object& claim : claims) {
     if (claim.is_deleting()) {
       observed.going_claims.insert(*desired::ordinal_of_claim(cluster.name, claim.name()));
       continue;
@@ -250,34 +252,8 @@ Status look_at_claims(Claims& claims, const api::KafkaCluster& cluster, plan::Cl
     TRY(check_owner(claim, cluster));
     observed.claims.push_back(facts_of_claim(claim, cluster));
   }
-  std::sort(observed.claims.begin(), observed.claims.end(),
-            [](const auto& a, const auto& b) { return a.ordinal < b.ordinal; });
+  std::ranges::sort(observed.claims, {}, &plan::ClaimFacts::ordinal);
   return ok();
-}
-
-// Asks the brokers for their logs only if there are volumes without a broker, or if volumes may have been lost.
-plan::KeptFacts kept_facts(KafkaClients& clients, const api::KafkaCluster& cluster,
-                           const plan::ClusterObserved& observed) {
-  plan::KeptFacts kept;
-  if (!observed.claims.empty()) kept.brokers = observed.claims.back().ordinal + 1;
-  const bool may_lack_some = plan::has_log(cluster, observed);
-  if (!may_lack_some && kept.brokers <= plan::followed(cluster, observed).replicas) return kept;
-  std::vector<plan::PodFacts> running = observed.pods;
-  for (plan::PodFacts& pod : running) pod.is_ready = !pod.is_deleting;
-  const auto brokers = brokers_of(clients, cluster, running, plan::cluster_id_of(cluster, observed));
-  if (!brokers) return kept;
-  std::pair<int64_t, int64_t> newest{-1, -1};
-  for (const Result<rpc::BrokerSelf>& broker : (*brokers)->ask_each()) {
-    if (!broker) continue;
-    const rpc::QuorumSelf& log = broker->quorum;
-    kept.logs.push_back({broker->id.value(), log.last, log.last_term, log.is_log_aside});
-    if (std::pair(log.last_term, log.last) <= newest) continue;
-    newest = {log.last_term, log.last};
-    kept.voters.clear();
-    for (const metadata::VoterImage& voter : log.voters) kept.voters.push_back(voter.id.value());
-  }
-  std::sort(kept.logs.begin(), kept.logs.end(), [](const auto& a, const auto& b) { return a.broker < b.broker; });
-  return kept;
 }
 
 }  // namespace
@@ -317,24 +293,26 @@ plan::PodFacts facts_of_pod(const kube::Object& pod) {
   return facts;
 }
 
+const kube::Object* claim_of(const std::vector<kube::Object>& claims, const plan::PodFacts& pod) {
+  const auto found = std::ranges::find(claims, std::string(desired::kDataVolume) + "-" + pod.name, &kube::Object::name);
+  return found == claims.end() ? nullptr : &*found;
+}
+
 Result<std::vector<plan::PodFacts>> observe_pods(kube::Client& kube, const std::string& name_space,
                                                  const std::string& cluster) {
   TRY_ASSIGN(const std::vector<kube::Object> pods, kube.list("Pod", name_space, desired::selector(cluster)));
   std::vector<plan::PodFacts> result;
   for (const kube::Object& pod : pods) result.push_back(facts_of_pod(pod));
-  std::sort(result.begin(), result.end(),
-            [](const plan::PodFacts& a, const plan::PodFacts& b) { return a.ordinal < b.ordinal; });
+  std::ranges::sort(result, {}, &plan::PodFacts::ordinal);
   return result;
 }
 
 std::string bootstrap_of(const api::KafkaCluster& cluster, const std::vector<plan::PodFacts>& pods) {
-  std::vector<plan::PodFacts> ready;
-  std::copy_if(pods.begin(), pods.end(), std::back_inserter(ready),
-               [](const plan::PodFacts& pod) { return pod.is_ready; });
+  std::vector<plan::PodFacts> ready = pods;
+  std::erase_if(ready, [](const plan::PodFacts& pod) { return !pod.is_ready; });
   // Pods without the listener come first in a cluster that is no longer secure, because its network policy has changed.
   const auto has_listener = [](const plan::PodFacts& pod) { return pod.has_operator_listener; };
-  if (!desired::is_secure(cluster) && !std::all_of(ready.begin(), ready.end(), has_listener))
-    std::erase_if(ready, has_listener);
+  if (!desired::is_secure(cluster) && !std::ranges::all_of(ready, has_listener)) std::erase_if(ready, has_listener);
   std::string secure;
   for (const plan::PodFacts& pod : ready) {
     if (!has_listener(pod)) continue;
@@ -388,7 +366,7 @@ Result<plan::ClusterObserved> observe_objects(kube::Client& kube, const api::Kaf
   }
   TRY_ASSIGN(result.pods, observe_pods(kube, cluster.name_space, cluster.name));
   TRY(find_missing_dependencies(kube, cluster.name_space, plan::rollback_dependencies(cluster, result), result));
-  Claims claims(kube, cluster);
+  TRY_ASSIGN(const std::vector<kube::Object> claims, list_claims(kube, cluster));
   TRY(look_at_claims(claims, cluster, result));
   explain_growth(kube, cluster.name_space, result.claims);
   explain_by_events(kube, claims, cluster, result);
@@ -396,14 +374,9 @@ Result<plan::ClusterObserved> observe_objects(kube::Client& kube, const api::Kaf
   if (cluster.autoscaling && cluster.autoscaling->mode == "Auto") {
     TRY_ASSIGN(result.other_autoscaler, other_autoscaler_of(kube, cluster));
   }
-  if (asks_for_nodes(cluster)) add_nodes(kube, cluster, result.pods);
+  const auto needs_node = [](const api::ListenerSpec& one) { return !one.advertised.node_address.empty(); };
+  if (cluster.rack || std::ranges::any_of(cluster.listeners, needs_node)) add_nodes(kube, cluster, result.pods);
   return result;
-}
-
-void observe_brokers(KafkaClients& clients, const api::KafkaCluster& cluster, plan::ClusterObserved& observed) {
-  observed.kafka = kafka_facts(clients, cluster, observed);
-  if (!observed.kafka.is_certain()) observed.kept = kept_facts(clients, cluster, observed);
-  look_further(clients, cluster, observed);
 }
 
 }  // namespace millrace::controller

@@ -1,7 +1,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "operator/controller/observe/claims.h"
 #include "operator/controller/observe/observe.h"
 #include "operator/desired/names.h"
 #include "operator/plan/cluster_plan.h"
@@ -30,8 +29,7 @@ std::string last_note(kube::Client& kube, std::initializer_list<std::string_view
 // The kubelet reports a volume that it cannot mount, or a missing network, only in events. Each pod would cost a
 // request, so only the first one is explained.
 void explain_creation(kube::Client& kube, const std::string& name_space, std::vector<plan::PodFacts>& pods) {
-  const auto pod =
-      std::find_if(pods.begin(), pods.end(), [](const auto& one) { return one.trouble == "ContainerCreating"; });
+  const auto pod = std::ranges::find(pods, std::string("ContainerCreating"), &plan::PodFacts::trouble);
   if (pod == pods.end()) return;
   const std::string why = last_note(kube, {"FailedMount", "FailedAttachVolume", "FailedCreatePodSandBox"},
                                     {"Pod", name_space, pod->name}, pod->created);
@@ -44,7 +42,7 @@ std::string last_event(kube::Client& kube, std::string_view reason, const kube::
   return last_note(kube, {reason}, about, std::move(since));
 }
 
-void explain_by_events(kube::Client& kube, Claims& claims, const api::KafkaCluster& cluster,
+void explain_by_events(kube::Client& kube, const std::vector<kube::Object>& claims, const api::KafkaCluster& cluster,
                        plan::ClusterObserved& observed) {
   explain_creation(kube, cluster.name_space, observed.pods);
   const auto has_no_node = [](const plan::PodFacts& pod) { return !pod.is_ready && pod.node.empty(); };
@@ -54,8 +52,7 @@ void explain_by_events(kube::Client& kube, Claims& claims, const api::KafkaClust
   for (plan::PodFacts& pod : observed.pods) {
     newest = std::max(newest, pod.created);
     if (!has_no_node(pod)) continue;
-    const Result<const kube::Object*> found = claims.of(pod);
-    const kube::Object* const claim = found ? *found : nullptr;
+    const kube::Object* const claim = claim_of(claims, pod);
     if (claim == nullptr || claim->text_at({"status", "phase"}) == "Bound") continue;
     const std::string since = claim->text_at({"metadata", "creationTimestamp"});
     const std::string why = last_event(kube, "ProvisioningFailed", claim->key(), since);

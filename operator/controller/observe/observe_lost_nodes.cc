@@ -4,7 +4,6 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
-#include "operator/controller/observe/claims.h"
 #include "operator/controller/observe/observe.h"
 
 namespace millrace::controller {
@@ -77,13 +76,13 @@ Result<std::string> lost_node_of(kube::Client& kube, const kube::Object& claim) 
 
 }  // namespace
 
-Status find_lost_nodes(kube::Client& kube, Claims& claims, const api::KafkaCluster& cluster,
+Status find_lost_nodes(kube::Client& kube, const std::vector<kube::Object>& claims, const api::KafkaCluster& cluster,
                        plan::ClusterObserved& observed) {
   if (!cluster.storage.replace_lost_after_seconds) return ok();
   int32_t looked_at = 0;
   for (plan::PodFacts& pod : observed.pods) {
     if (!pod.waits_for_node() || ++looked_at > kPodsMax) continue;
-    TRY_ASSIGN(const kube::Object* const claim, claims.of(pod));
+    const kube::Object* const claim = claim_of(claims, pod);
     if (claim == nullptr) continue;
     Result<std::string> lost = lost_node_of(kube, *claim);
     if (!lost && lost.error().code == Errc::permission_denied) {
