@@ -69,14 +69,11 @@ Change restart_of(const std::string& connector, bool only_failed, std::string go
 
 std::optional<Change> next_deletion_step(const std::string& connector, bool with_offsets, const Attempts& attempts) {
   const std::string path = connector_path(connector);
-  const std::vector<Change> steps{{ChangeKind::deletion, "stopping the connector",
-                                   [path](const Rest& rest) {
-                                     return done_or_gone(rest({"PUT", path + "/stop"}));
-                                   }},
-                                  {ChangeKind::deletion, "deleting the offsets",
-                                   [path](const Rest& rest) {
-                                     return done_or_gone(rest({"DELETE", path + "/offsets"}));
-                                   }},
+  const auto request = [](const char* method, const std::string& target) {
+    return [method, target](const Rest& rest) { return done_or_gone(rest({method, target})); };
+  };
+  const std::vector<Change> steps{{ChangeKind::deletion, "stopping the connector", request("PUT", path + "/stop")},
+                                  {ChangeKind::deletion, "deleting the offsets", request("DELETE", path + "/offsets")},
                                   {ChangeKind::deletion, "deleting the connector",
                                    [path](const Rest& rest) { return delete_connector(rest, path); }}};
   size_t next = with_offsets ? 0 : steps.size() - 1;

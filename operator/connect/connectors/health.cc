@@ -93,15 +93,12 @@ void describe_connector(const std::string& name, const ObservedGroup& observed, 
 }
 
 plan::Condition health_of(const api::KafkaConnectorStatus& status, const std::string& state) {
-  const auto ready = [](const char* reason) {
-    return plan::Condition{"Ready", plan::ConditionStatus::yes, reason, ""};
-  };
   const std::string wanted = to_upper(state);
   const std::string own = status.state.value_or("UNKNOWN");
   if (state == "stopped") {
     // A failed connector stays FAILED when it is stopped.
     const bool is_stopped = status.tasks.empty() && (own == wanted || own == "FAILED");
-    return is_stopped ? ready("Stopped") : waiting("Updating", "the connector is stopping");
+    return is_stopped ? plan::ready("Stopped") : waiting("Updating", "the connector is stopping");
   }
   if (own == "FAILED") return waiting("ConnectorFailed", "the connector has failed: " + status.error.value_or(""));
   if (status.error) {
@@ -115,13 +112,13 @@ plan::Condition health_of(const api::KafkaConnectorStatus& status, const std::st
       return waiting("TasksNotRunning", "task " + std::to_string(task.id) + " is " + words(task.state));
   }
   if (own != wanted) return waiting("TasksNotRunning", "the connector is " + words(own));
-  if (state == "paused") return ready("Paused");
+  if (state == "paused") return plan::ready("Paused");
   if (status.tasks.empty()) {
     return waiting(
         "NoTasks",
         "the connector runs, but has created no tasks. It may still be starting, or have found nothing to copy");
   }
-  return ready("Running");
+  return plan::ready("Running");
 }
 
 }  // namespace millrace::kafka_connect

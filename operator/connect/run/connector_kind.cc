@@ -1,10 +1,12 @@
 // Observes a KafkaConnector. connectors/decide.h has its plan and its invariants.
 
 #include <nlohmann/json.hpp>
+#include <tuple>
 
 #include "operator/connect/connectors/decide.h"
 #include "operator/connect/connectors/placeholders.h"
 #include "operator/connect/kafka/connector_names.h"
+#include "operator/connect/kafka/permissions.h"
 #include "operator/connect/run/kinds.h"
 #include "operator/controller/engine/driver.h"
 #include "operator/controller/execute/status.h"
@@ -39,8 +41,8 @@ std::optional<plan::Condition> consumer_group_conflict(const Pass& pass, Groups&
   const Group& group = observed.group;
   const ConnectorUse use = declared.use(observed);
   const std::string name = consumer_group_of(use);
-  if (!use.is_sink || use.config.contains("consumer.override.group.id") || declared.name_conflict ||
-      !declared.invalid.empty() || !group.cluster || pass.object.text_at({"status", "consumerGroup"}) == name ||
+  if (!use.is_sink || use.config.contains(kSinkGroupProperty) || declared.name_conflict || !declared.invalid.empty() ||
+      !group.cluster || pass.object.text_at({"status", "consumerGroup"}) == name ||
       check_placeholders(use.config, group.connect, observed.secrets) ||
       !why_connector_is_refused(use, group).empty()) {
     return std::nullopt;

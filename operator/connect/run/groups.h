@@ -66,7 +66,6 @@ class Groups {
 
   explicit Groups(ConnectOptions options) : options_(std::move(options)) {}
 
-  const Settings& settings() const { return options_.settings; }
   // Null if there are too many groups.
   std::shared_ptr<GroupState> state_of(const controller::Services& services, const kube::Object& connect);
   Entry find(const kube::ObjectKey& connect) const;

@@ -3,7 +3,6 @@
 #include <atomic>
 #include <list>
 #include <map>
-#include <set>
 #include <string>
 #include <thread>
 

@@ -6,6 +6,7 @@
 
 #include "broker/base/numbers.h"
 #include "broker/base/strings.h"
+#include "broker/base/url.h"
 #include "operator/api/worker_properties.h"
 #include "operator/connect/workers/rest_keys.h"
 
@@ -33,10 +34,7 @@ std::string given_property(const api::KafkaConnect& connect, const char* name, c
   return found == connect.config.end() ? otherwise : to_lower(trim(found->second));
 }
 
-bool is_java_name(std::string_view name) {
-  return !name.empty() &&
-         to_lower(name).find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789._-$") == std::string::npos;
-}
+bool is_java_name(std::string_view name) { return !name.empty() && is_alphanumeric(name, "._-$"); }
 
 // Java reads properties as Latin-1, and understands the escapes of JSON.
 std::string java_escaped(const std::string& value) {

@@ -121,12 +121,10 @@ std::optional<plan::Condition> rival_for_names(const kube::Object& connect, cons
     const bool may_take =
         !other.is_deleting() && admits_workers(cluster, other.name_space()) && !fault_of_names(other, cluster);
     if (!may_take && recorded_names(other).id.empty()) continue;
-    return stalled("NameTaken", other.key()
-                                    .to_string()
-                                    .append(" already uses ")
-                                    .append(shared)
-                                    .append(". Two groups of workers that share it would corrupt each other. Delete "
-                                            "one of them, or create this one again with its own groupId and topics"));
+    const std::string cause = other.key().to_string().append(" already uses ").append(shared);
+    return stalled("NameTaken", cause +
+                                    ". Two groups of workers that share it would corrupt each other. Delete one of "
+                                    "them, or create this one again with its own groupId and topics");
   }
   return std::nullopt;
 }

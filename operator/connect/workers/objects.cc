@@ -2,7 +2,6 @@
 
 #include <nlohmann/json.hpp>
 
-#include "operator/connect/workers/pod_template.h"
 #include "operator/kube/kinds.h"
 
 namespace millrace::kafka_connect {

@@ -1,14 +1,14 @@
-#include "operator/connect/workers/observed.h"
+// Reads what the API server knows about a group, for Workers::observe().
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 #include <set>
+#include <utility>
 
 #include "operator/api/kafka_mirror.h"
 #include "operator/connect/workers/group_names.h"
 #include "operator/connect/workers/objects.h"
-#include "operator/connect/workers/pod_template.h"
 #include "operator/connect/workers/worker_pod.h"
+#include "operator/connect/workers/workers.h"
 #include "operator/controller/observe/observe.h"
 #include "operator/plan/bucket/cluster_restore.h"
 #include "operator/plan/mirrors/mirror_properties.h"
@@ -63,9 +63,7 @@ Status read_worker_pods(kube::Client& kube, bool is_local, Group& group, Workers
     const std::string name = pod.name();
     return name.substr(0, name.find_last_not_of("0123456789")) != workers_name(group.connect.name);
   });
-  std::sort(seen.pods.begin(), seen.pods.end(), [](const kube::Object& a, const kube::Object& b) {
-    return a.name().size() != b.name().size() ? a.name().size() < b.name().size() : a.name() < b.name();
-  });
+  std::ranges::sort(seen.pods, {}, [](const kube::Object& pod) { return std::pair(pod.name().size(), pod.name()); });
   for (const kube::Object& pod : seen.pods) group.workers.push_back(worker_in(pod, group.connect, is_local));
   return ok();
 }
@@ -135,14 +133,10 @@ std::optional<plan::Condition> standby_of_workers(const controller::Cache& cache
         mirror.name_space() == group.connect.name_space || mirror.name_space() == group.cluster->name_space;
     const std::string topic = counts ? topic_awaiting_promotion(mirror, group) : "";
     if (topic.empty()) continue;
+    const std::string cause = mirror.key().to_string().append(" selects topic ").append(topic);
     return waiting(
         "Standby",
-        mirror.key()
-            .to_string()
-            .append(" selects topic ")
-            .append(topic)
-            .append(
-                ", so the workers start after its promotion. To start them now, exclude their topics from the mirror"));
+        cause + ", so the workers start after its promotion. To start them now, exclude their topics from the mirror");
   }
   return std::nullopt;
 }
@@ -177,13 +171,12 @@ std::optional<kube::Object> WorkersObserved::find(std::string_view kind) const {
   return std::nullopt;
 }
 
-Result<WorkersObserved> observe_workers(const controller::Pass& pass, const Settings& settings,
-                                        const std::string& last_record, Group& group) {
+Result<WorkersObserved> Workers::read_objects(const controller::Pass& pass, Group& group) const {
   kube::Client& kube = pass.services.kube;
-  const bool is_local = settings.defaults.is_local;
+  const bool is_local = settings_.defaults.is_local;
   WorkersObserved seen;
-  seen.record = WorkersRecord::from(last_record);
-  TRY(read_worker_objects(kube, group.connect, settings, seen));
+  seen.record = WorkersRecord::from(last_record_);
+  TRY(read_worker_objects(kube, group.connect, settings_, seen));
   // Without a StatefulSet of its own, any pods are those of a predecessor.
   if (seen.find("StatefulSet") || seen.record.wanted) TRY(read_worker_pods(kube, is_local, group, seen));
   explain_pods(kube, group, is_local, seen);
@@ -201,7 +194,7 @@ Result<WorkersObserved> observe_workers(const controller::Pass& pass, const Sett
       if (!seen.start_obstacle) seen.start_obstacle = standby_of_workers(pass.services.cache, group);
     }
   }
-  if (is_local && settings.kafka_home.empty() && !seen.must_stop) {
+  if (is_local && settings_.kafka_home.empty() && !seen.must_stop) {
     seen.fault = stalled("KafkaHomeNotSet",
                          "the workers need Java and the jars of Apache Kafka 4.2 or later. Unpack a release of Kafka "
                          "into a directory, and run `millrace local up --kafka-home DIR`");

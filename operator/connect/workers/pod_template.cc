@@ -1,4 +1,3 @@
-#include "operator/connect/workers/pod_template.h"
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
@@ -7,6 +6,7 @@
 #include "broker/base/numbers.h"
 #include "operator/api/quantity.h"
 #include "operator/connect/workers/config_files.h"
+#include "operator/connect/workers/objects.h"
 #include "operator/connect/workers/plugins.h"
 #include "operator/desired/metadata.h"
 #include "operator/desired/names.h"

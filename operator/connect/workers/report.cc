@@ -74,12 +74,11 @@ plan::Condition readiness_of_workers(const Group& group, const Responses& respon
                                      (unready ? "; " + unready->message : wait));
   }
   if (unready) return *unready;
-  if (observed.replicas == 0)
-    return {"Ready", ConditionStatus::yes, "ScaledToZero", "spec.replicas is 0, so no connector runs"};
+  if (observed.replicas == 0) return plan::ready("ScaledToZero", "spec.replicas is 0, so no connector runs");
   if (!responses.connectors)
     return waiting("WorkersUnreachable",
                    "the workers' REST API does not answer: " + responses.connectors.error().context);
-  return {"Ready", ConditionStatus::yes, "Ready", ""};
+  return plan::ready("Ready");
 }
 
 plan::Condition progress_of_workers(const plan::Condition& ready, const WorkersOutcome& outcome) {

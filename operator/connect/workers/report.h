@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "operator/connect/workers/restarts.h"
+#include "operator/connect/workers/rollout.h"
 #include "operator/connect/workers/workers.h"
 
 // The status and the conditions of a KafkaConnect. Pure.

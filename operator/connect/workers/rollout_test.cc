@@ -5,7 +5,6 @@
 
 #include <gtest/gtest.h>
 
-#include "operator/connect/workers/restarts.h"
 #include "operator/kube/time.h"
 
 namespace millrace::kafka_connect {

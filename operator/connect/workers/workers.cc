@@ -13,7 +13,6 @@
 #include "operator/connect/workers/group_names.h"
 #include "operator/connect/workers/objects.h"
 #include "operator/connect/workers/plugins.h"
-#include "operator/connect/workers/pod_template.h"
 #include "operator/connect/workers/report.h"
 #include "operator/connect/workers/rollout.h"
 #include "operator/controller/execute/secrets.h"
@@ -274,8 +273,7 @@ class Workers::Planner {
     size_t bytes = 0;
     for (const auto& [key, content] : stored ? desired::data_of(*stored) : desired::SecretData()) {
       const std::string hash = key.substr(0, key.find('.'));
-      const auto mounts = [&](const WorkerPod& pod) { return pod.template_hash == hash; };
-      if (hash != of_set && std::none_of(observed_.pods.begin(), observed_.pods.end(), mounts)) continue;
+      if (hash != of_set && std::ranges::count(observed_.pods, hash, &WorkerPod::template_hash) == 0) continue;
       bytes += content.size();
       if (bytes <= kOlderBytesMax) data.emplace(key, content);
     }
@@ -311,8 +309,7 @@ class Workers::Planner {
     // Kubernetes would create the pod from the previous template.
     if (!observed_.is_local && set.number_at({"status", "observedGeneration"}) < set.generation()) return;
     // An eviction keeps a restart from coinciding with a drain. While a worker is down, the budget would refuse it.
-    const bool evicts = observed_.has_all_pods() && std::all_of(observed_.pods.begin(), observed_.pods.end(),
-                                                                [](const WorkerPod& pod) { return pod.serves(); });
+    const bool evicts = observed_.has_all_pods() && std::ranges::all_of(observed_.pods, &WorkerPod::serves);
     for (const WorkerPod* const pod : outcome_.restarts.now) {
       if (pod->is_ready && !responses_.kafka.topic_problem.empty()) continue;  // It would not start again.
       const kube::ObjectKey key{"Pod", connect_.name_space, pod->name};
@@ -377,7 +374,7 @@ Result<Group> Workers::observe(const controller::Pass& pass, const api::KafkaCon
   Group group;
   group.connect = specified_ = connect;
   if (const auto map = seen_.find("ConfigMap")) last_record_ = map->text_at({"data", kWorkersRecordKey});
-  TRY_ASSIGN(seen_, observe_workers(pass, settings_, last_record_, group));
+  TRY_ASSIGN(seen_, read_objects(pass, group));
   TRY(read_keys(connect, pass.now_ms));
   group.tls = tls_;
   group.principal = seen_.login.principal;
@@ -396,7 +393,5 @@ Result<WorkersReport> Workers::plan(const controller::Context& context, Group& g
                                     const Responses& responses) const {
   return Planner(*this, context, group, responses).run();
 }
-
-std::string Workers::hash_of(const desired::SecretData& secret) const { return hash_of_secret(keys_, secret); }
 
 }  // namespace millrace::kafka_connect

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -8,13 +9,31 @@
 #include "operator/connect/kafka/facts.h"
 #include "operator/connect/rest/client.h"
 #include "operator/connect/rest/redactor.h"
-#include "operator/connect/workers/observed.h"
-#include "operator/connect/workers/rest_keys.h"
+#include "operator/connect/workers/credentials.h"
 #include "operator/controller/engine/kind.h"
 #include "operator/kube/client.h"
 #include "operator/plan/observed.h"
 
 namespace millrace::kafka_connect {
+
+// What the API server knows about a group.
+struct WorkersObserved {
+  std::optional<plan::Condition> fault;  // Ready, if the objects cannot be computed or must not be applied
+  bool must_stop = false;                // because of that fault, no worker may run
+  std::vector<kube::Object> owned;
+  std::vector<kube::Object> pods;  // in the order of Group::workers
+  WorkersRecord record;
+  WorkerLogin login;
+  bool is_starting = false;                       // The group asks for workers, and has none.
+  std::optional<plan::Condition> start_obstacle;  // read if it is starting
+  // From Events. Each pod would cost a request, so only the first one without its volumes is explained.
+  std::string why_no_pod;
+  size_t unmounted_pod = 0;
+  std::string mount_failure;
+
+  // There is at most one of each kind.
+  std::optional<kube::Object> find(std::string_view kind) const;
+};
 
 // What a reconciliation has learned since Workers::observe().
 struct Responses {
@@ -46,10 +65,12 @@ class Workers {
   // Follows observe(). Pure. In `group`, the workers that are about to restart are no longer ready.
   Result<WorkersReport> plan(const controller::Context& context, Group& group, const Responses& responses) const;
   // Follows observe(). For a comparison with Worker::secret_hashes.
-  std::string hash_of(const desired::SecretData& secret) const;
+  std::string hash_of(const desired::SecretData& secret) const { return hash_of_secret(keys_, secret); }
 
  private:
   class Planner;
+  // Also sets the cluster, the names and the workers of `group`, which has its KafkaConnect.
+  Result<WorkersObserved> read_objects(const controller::Pass& pass, Group& group) const;
   Status read_keys(const api::KafkaConnect& connect, Timestamp now_ms);
 
   const Settings& settings_;

@@ -33,19 +33,18 @@ TaskStatus status_of_instance(const Instance& instance, const std::vector<Worker
 }  // namespace
 
 bool WorkersState::has_all_pods() const {
-  return std::count_if(pods.begin(), pods.end(), [&](const WorkerPod& pod) { return pod.ordinal < replicas; }) ==
-         replicas;
+  return std::ranges::count_if(pods, [&](const WorkerPod& pod) { return pod.ordinal < replicas; }) == replicas;
 }
 
 bool WorkersState::is_complete() const {
-  return has_all_pods() && std::all_of(pods.begin(), pods.end(), [&](const WorkerPod& pod) {
+  return has_all_pods() && std::ranges::all_of(pods, [&](const WorkerPod& pod) {
            return (pod.serves() && pod.ordinal < replicas) || pod.is_stranded(now_ms);
          });
 }
 
 bool WorkersState::awaits_credentials() const {
-  return std::any_of(pods.begin(), pods.end(),
-                     [&](const WorkerPod& pod) { return pod.serves() && pod.credentials != credentials; });
+  return std::ranges::any_of(pods,
+                             [&](const WorkerPod& pod) { return pod.serves() && pod.credentials != credentials; });
 }
 
 Timestamp WorkersState::last_ready_ms() const {
