@@ -1,6 +1,7 @@
-#include "operator/app/connect_metrics.h"
 
 #include <gtest/gtest.h>
+
+#include "operator/app/status_metrics.h"
 
 namespace millrace::app {
 namespace {

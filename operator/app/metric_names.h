@@ -27,6 +27,18 @@ inline constexpr MetricName kQueueDropped{
     "millrace_operator_queue_dropped_total",
     "Objects that the operator did not queue because the queue was full. A later resync finds them."};
 
+inline constexpr MetricName kApiCalls{"millrace_operator_api_calls_total",
+                                      "Requests to the Kubernetes API server, by kind."};
+inline constexpr MetricName kApiFailures{
+    "millrace_operator_api_failures_total",
+    "Requests to the Kubernetes API server that got no answer, or an answer with status 429 or 5xx."};
+inline constexpr MetricName kApiWatches{
+    "millrace_operator_api_watches_total",
+    "Watches of the Kubernetes API server whose connection ended, by outcome: resumed where "
+    "it ended, or lost and started again with a new list."};
+inline constexpr MetricName kLeader{"millrace_operator_leader",
+                                    "1 if this operator instance is the leader, otherwise 0."};
+
 // Metrics from the statuses of resources.
 inline constexpr MetricName kResources{"millrace_operator_resources",
                                        "Resources, by kind and by whether they are ready."};

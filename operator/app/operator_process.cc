@@ -1,13 +1,16 @@
 #include "operator/app/operator_process.h"
 
+#include <iostream>
 #include <utility>
+#include <variant>
 
 #include <malloc.h>
 #include <unistd.h>
 
-#include "operator/app/api_metrics.h"
+#include "broker/base/strings.h"
 #include "operator/app/logger.h"
 #include "operator/app/metrics_api.h"
+#include "operator/app/metrics_text.h"
 #include "operator/app/plugin.h"
 #include "operator/app/rights.h"
 
@@ -96,10 +99,8 @@ Status OperatorProcess::check_rights() {
   for (const std::string& name_space : options_.name_spaces.empty() ? all : options_.name_spaces) {
     TRY_ASSIGN(const std::vector<std::string> missing, missing_rights(review_by(*api_), name_space));
     if (missing.empty()) continue;
-    std::string words = name_space.empty() ? "in all namespaces" : "in namespace " + name_space;
-    words += " the operator lacks these rights: ";
-    for (size_t i = 0; i < missing.size(); ++i) words.append(i == 0 ? "" : ", ").append(missing[i]);
-    return Error{Errc::permission_denied, words};
+    const std::string where = name_space.empty() ? "in all namespaces" : "in namespace " + name_space;
+    return Error{Errc::permission_denied, where + " the operator lacks these rights: " + join(missing, ", ")};
   }
   return ok();
 }
@@ -177,6 +178,19 @@ std::string OperatorProcess::why_not_ready() {
 void OperatorProcess::set_trouble(std::string trouble) {
   const MutexLock lock(mutex_);
   trouble_ = std::move(trouble);
+}
+
+int operator_main(int argc, char** argv) {
+  // The threads mostly wait, so one heap is enough, and more would fragment free memory. Large texts from the API
+  // server get mappings of their own, which free() returns to the system.
+  mallopt(M_ARENA_MAX, 1);
+  mallopt(M_MMAP_THRESHOLD, 64 << 10);
+  const std::variant<Options, int> parsed = parse_options(argc, argv, std::cout, std::cerr);
+  if (const int* code = std::get_if<int>(&parsed)) return *code;
+  const auto& options = std::get<Options>(parsed);
+  Logger::configure(options.log_level, options.log_format);
+  app::Signals signals;  // before any thread starts
+  return OperatorProcess(options).run(signals);
 }
 
 }  // namespace millrace::app

@@ -14,23 +14,23 @@ const std::vector<Right>& rights() {
       {"millrace.dev", "kafkaclusters/finalizers", {"update"}},  // for owner references with blockOwnerDeletion
       {"millrace.dev", "kafkatopics", {"get", "list", "watch", "update"}},
       {"millrace.dev", "kafkatopics/status", {"update"}},
-      {"millrace.dev", "kafkausers", {"get", "list", "watch", "update"}, false, true},
-      {"millrace.dev", "kafkausers/status", {"update"}, false, true},
-      {"millrace.dev", "kafkagroups", {"get", "list", "watch", "update"}, false, true},
-      {"millrace.dev", "kafkagroups/status", {"update"}, false, true},
-      {"millrace.dev", "kafkamirrors", {"get", "list", "watch", "update"}, false, true},
-      {"millrace.dev", "kafkamirrors/status", {"update"}, false, true},
-      {"millrace.dev", "kafkaschemas", {"get", "list", "watch", "update"}, false, true},
-      {"millrace.dev", "kafkaschemas/status", {"update"}, false, true},
-      {"millrace.dev", "kafkaconnects", {"get", "list", "watch"}, false, true},
-      {"millrace.dev", "kafkaconnects/status", {"update"}, false, true},
-      {"millrace.dev", "kafkaconnects/finalizers", {"update"}, false, true},
-      {"millrace.dev", "kafkaconnectors", {"get", "list", "watch", "update"}, false, true},
-      {"millrace.dev", "kafkaconnectors/status", {"update"}, false, true},
+      {"millrace.dev", "kafkausers", {"get", "list", "watch", "update"}, true},
+      {"millrace.dev", "kafkausers/status", {"update"}, true},
+      {"millrace.dev", "kafkagroups", {"get", "list", "watch", "update"}, true},
+      {"millrace.dev", "kafkagroups/status", {"update"}, true},
+      {"millrace.dev", "kafkamirrors", {"get", "list", "watch", "update"}, true},
+      {"millrace.dev", "kafkamirrors/status", {"update"}, true},
+      {"millrace.dev", "kafkaschemas", {"get", "list", "watch", "update"}, true},
+      {"millrace.dev", "kafkaschemas/status", {"update"}, true},
+      {"millrace.dev", "kafkaconnects", {"get", "list", "watch"}, true},
+      {"millrace.dev", "kafkaconnects/status", {"update"}, true},
+      {"millrace.dev", "kafkaconnects/finalizers", {"update"}, true},
+      {"millrace.dev", "kafkaconnectors", {"get", "list", "watch", "update"}, true},
+      {"millrace.dev", "kafkaconnectors/status", {"update"}, true},
       // With the admission plug-in OwnerReferencesPermissionEnforcement, a change of owners needs `delete`.
-      {"", "secrets", {"get", "create", "patch", "delete"}, false, true},
+      {"", "secrets", {"get", "create", "patch", "delete"}, true},
       // A Role can grant this for its own namespace.
-      {"", "namespaces", {"get"}, false, true},
+      {"", "namespaces", {"get"}, true},
       {"apps", "statefulsets", {"get", "list", "watch", "create", "patch", "delete"}},
       {"", "pods", {"get", "list", "watch", "patch", "delete"}},
       {"", "pods/eviction", {"create"}},
@@ -40,16 +40,16 @@ const std::vector<Right>& rights() {
       {"events.k8s.io", "events", {"get", "list", "create", "update"}},
       {"", "serviceaccounts", {"list", "create", "patch", "delete"}},
       {"networking.k8s.io", "networkpolicies", {"list", "create", "patch", "delete"}},
-      {"networking.k8s.io", "ingresses", {"list", "create", "patch", "delete"}, false, true},
-      {"gateway.networking.k8s.io", "tlsroutes", {"list", "create", "patch", "delete"}, false, true},
+      {"networking.k8s.io", "ingresses", {"list", "create", "patch", "delete"}, true},
+      {"gateway.networking.k8s.io", "tlsroutes", {"list", "create", "patch", "delete"}, true},
       {"monitoring.coreos.com", "podmonitors", {"list", "create", "patch", "delete"}},
-      {"autoscaling", "horizontalpodautoscalers", {"list"}, false, true},
+      {"autoscaling", "horizontalpodautoscalers", {"list"}, true},
       {"policy", "poddisruptionbudgets", {"get", "list", "watch", "create", "patch", "delete"}},
       // For spec.console. Without `escalate` and `bind`, the operator can grant only rights that it has.
-      {"", "serviceaccounts", {"get"}, false, true},
-      {"apps", "deployments", {"get", "create", "patch", "delete"}, false, true},
-      {"rbac.authorization.k8s.io", "roles", {"get", "create", "patch", "delete"}, false, true},
-      {"rbac.authorization.k8s.io", "rolebindings", {"get", "create", "patch", "delete"}, false, true},
+      {"", "serviceaccounts", {"get"}, true},
+      {"apps", "deployments", {"get", "create", "patch", "delete"}, true},
+      {"rbac.authorization.k8s.io", "roles", {"get", "create", "patch", "delete"}, true},
+      {"rbac.authorization.k8s.io", "rolebindings", {"get", "create", "patch", "delete"}, true},
   };
   return kRights;
 }
@@ -70,9 +70,9 @@ Json attributes_of(const Right& right, std::string_view verb, const std::string&
   const size_t slash = right.resource.find('/');
   Json attributes{{"group", std::string(right.group)},
                   {"resource", std::string(right.resource.substr(0, slash))},
-                  {"verb", std::string(verb)}};
+                  {"verb", std::string(verb)},
+                  {"namespace", name_space}};
   if (slash != std::string_view::npos) attributes["subresource"] = std::string(right.resource.substr(slash + 1));
-  if (!right.is_of_cluster) attributes["namespace"] = name_space;
   return attributes;
 }
 

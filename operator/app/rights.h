@@ -15,8 +15,7 @@ struct Right {
   std::string_view group;     // "": the core group
   std::string_view resource;  // "pods", "kafkatopics/status"
   std::vector<std::string_view> verbs;
-  bool is_of_cluster = false;  // the resource has no namespace
-  bool is_optional = false;    // only some features need it, such as KafkaUsers
+  bool is_optional = false;  // only some features need it, such as KafkaUsers
 };
 
 // All rights that the operator needs. A test checks that the Role in helm/millrace has the same list.

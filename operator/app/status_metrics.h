@@ -2,6 +2,7 @@
 
 #include <array>
 #include <string>
+#include <vector>
 
 #include "operator/controller/engine/cache.h"
 
@@ -14,5 +15,9 @@ inline constexpr size_t kResourcesMax = 1000;  // of each kind in the metrics
 // The conditions of the resources, and the statuses of the clusters, in Prometheus' text format. If a kind has more
 // than `resources_max` resources, those that are not ready take precedence.
 std::string metrics_text(const controller::Cache& cache, Timestamp now, size_t resources_max = kResourcesMax);
+
+// The workers of the KafkaConnects and the tasks of the KafkaConnectors among `resources`, in Prometheus' text format.
+// If a kind has more than `resources_max` resources, those that are not ready take precedence.
+std::string connect_metrics_text(const std::vector<kube::Object>& resources, size_t resources_max = kResourcesMax);
 
 }  // namespace millrace::app
