@@ -8,6 +8,8 @@
 #include <arpa/inet.h>
 
 #include "broker/base/numbers.h"
+#include "broker/base/strings.h"
+#include "broker/base/url.h"
 
 namespace millrace::api {
 
@@ -22,14 +24,9 @@ std::string no_label(const std::string& name, const std::string& value) {
 constexpr size_t kServiceNameMax = 63;  // a DNS label (RFC 1123); the values of labels have the same limit
 constexpr size_t kHostMax = 253;
 
-bool is_letter_or_digit(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9'); }
-
 // Letters, digits and some of `others`, which are neither first nor last.
 bool is_label(std::string_view text, std::string_view others) {
-  return !text.empty() && text.size() <= kServiceNameMax && is_letter_or_digit(text.front()) &&
-         is_letter_or_digit(text.back()) && std::all_of(text.begin(), text.end(), [&](char c) {
-           return is_letter_or_digit(c) || others.find(c) != std::string_view::npos;
-         });
+  return !text.empty() && text.size() <= kServiceNameMax && is_alphanumeric(text, others) && trim(text, others) == text;
 }
 
 // The number of bits in an address of this kind; none if it is no IP address.
@@ -42,13 +39,8 @@ std::optional<int> bits_of_address(const std::string& text) {
 
 bool is_host(std::string_view text) {
   if (bits_of_address(std::string(text))) return true;
-  if (text.size() > kHostMax) return false;
-  for (size_t begin = 0; begin <= text.size();) {
-    const size_t end = std::min(text.find('.', begin), text.size());
-    if (!is_label(text.substr(begin, end - begin), "-")) return false;
-    begin = end + 1;
-  }
-  return true;
+  return text.size() <= kHostMax &&
+         std::ranges::all_of(split(text, '.'), [](std::string_view part) { return is_label(part, "-"); });
 }
 
 bool is_cidr(const std::string& text) {

@@ -3,24 +3,13 @@
 #include <array>
 #include <charconv>
 #include <string>
-#include <utility>
 
 namespace millrace::api {
 
 namespace {
 
-constexpr double kKilo = 1e3, kKibi = 1024;
-constexpr std::array<std::pair<std::string_view, double>, 11> kUnits{{{"", 1},
-                                                                      {"k", kKilo},
-                                                                      {"M", kKilo* kKilo},
-                                                                      {"G", kKilo* kKilo* kKilo},
-                                                                      {"T", kKilo* kKilo* kKilo* kKilo},
-                                                                      {"P", kKilo* kKilo* kKilo* kKilo* kKilo},
-                                                                      {"Ki", kKibi},
-                                                                      {"Mi", kKibi* kKibi},
-                                                                      {"Gi", kKibi* kKibi* kKibi},
-                                                                      {"Ti", kKibi* kKibi* kKibi* kKibi},
-                                                                      {"Pi", kKibi* kKibi* kKibi* kKibi* kKibi}}};
+constexpr std::array<std::string_view, 6> kDecimalUnits{"", "k", "M", "G", "T", "P"};
+constexpr std::array<std::string_view, 6> kBinaryUnits{"", "Ki", "Mi", "Gi", "Ti", "Pi"};
 
 }  // namespace
 
@@ -30,8 +19,10 @@ Result<double> bytes_of(std::string_view quantity) {
       std::from_chars(quantity.data(), quantity.data() + quantity.size(), number, std::chars_format::fixed);
   if (read.ec == std::errc()) {
     const std::string_view unit(read.ptr, static_cast<size_t>(quantity.data() + quantity.size() - read.ptr));
-    for (const auto& [name, bytes] : kUnits) {
-      if (unit == name) return number * bytes;
+    double decimal = 1, binary = 1;
+    for (size_t power = 0; power < kDecimalUnits.size(); ++power, decimal *= 1000, binary *= 1024) {
+      if (unit == kDecimalUnits[power]) return number * decimal;
+      if (unit == kBinaryUnits[power]) return number * binary;
     }
   }
   return Error{Errc::malformed, "'" + std::string(quantity) + "' is not a valid quantity"};
@@ -40,7 +31,7 @@ Result<double> bytes_of(std::string_view quantity) {
 Result<double> cpus_of(std::string_view quantity) {
   if (!quantity.ends_with('m')) return bytes_of(quantity);
   TRY_ASSIGN(const double thousandths, bytes_of(quantity.substr(0, quantity.size() - 1)));
-  return thousandths / kKilo;
+  return thousandths / 1000;
 }
 
 }  // namespace millrace::api

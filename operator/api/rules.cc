@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "broker/base/printable.h"
+#include "broker/base/strings.h"
 #include "operator/api/listener_rules.h"
 #include "operator/api/typed.h"
 #include "operator/kube/kinds.h"
@@ -117,22 +118,22 @@ void check_cluster(const kube::Object& after, const kube::Object* before, std::v
   if (spec.restore_from) check_restore(*spec.restore_from, spec.object_storage.has_value(), problems);
 }
 
-void check_same_cluster(const kube::Object& after, const kube::Object& before, std::vector<Problem>& problems) {
-  for (const char* const field : {"name", "namespace"}) {
-    if (after.text_at({"spec", "clusterRef", field}) == before.text_at({"spec", "clusterRef", field})) continue;
-    problems.push_back({std::string("/spec/clusterRef/") + field, "cannot change: create a new " + after.kind()});
-  }
+void check_same(const kube::Object& after, const kube::Object* before, std::initializer_list<std::string_view> path,
+                std::vector<Problem>& problems) {
+  if (before == nullptr || after.text_at(path) == before->text_at(path)) return;
+  problems.push_back({std::string("/").append(join(path, "/")), "cannot change: create a new " + after.kind()});
+}
+
+void check_same_cluster(const kube::Object& after, const kube::Object* before, std::vector<Problem>& problems) {
+  for (const char* const field : {"name", "namespace"})
+    check_same(after, before, {"spec", "clusterRef", field}, problems);
 }
 
 // A resource describes the same topic, group or subject for as long as it exists.
 void check_same_subject(const kube::Object& after, const kube::Object* before, const char* name_field,
                         std::vector<Problem>& problems) {
-  if (before == nullptr) return;
-  const std::string message = "cannot change: create a new " + after.kind();
-  if (after.text_at({"spec", name_field}) != before->text_at({"spec", name_field})) {
-    problems.push_back({std::string("/spec/") + name_field, message});
-  }
-  check_same_cluster(after, *before, problems);
+  check_same(after, before, {"spec", name_field}, problems);
+  check_same_cluster(after, before, problems);
 }
 
 void check_topic(const kube::Object& after, const kube::Object* before, std::vector<Problem>& problems) {
@@ -154,7 +155,7 @@ void check_config(const kube::Object& after, const std::string& field, std::vect
 
 void check_mirror(const kube::Object& after, const kube::Object* before, std::vector<Problem>& problems) {
   if (after.name().size() > kMirrorNameMax) problems.push_back({"/metadata/name", "must have at most 63 characters"});
-  if (before != nullptr) check_same_cluster(after, *before, problems);
+  check_same_cluster(after, before, problems);
   check_config(after, "topicConfig", problems);
   KafkaMirrorSpec spec;
   read_spec(after.json()["spec"], spec);
@@ -177,20 +178,16 @@ void check_connect(const kube::Object& after, const kube::Object* before, std::v
       if (!names.insert(name).second) problems.push_back({"/spec/" + list, "has the name " + name + " twice"});
     }
   }
-  if (before == nullptr) return;
-  check_same_cluster(after, *before, problems);
+  check_same_cluster(after, before, problems);
   for (const char* const field : {"groupId", "configStorageTopic", "offsetStorageTopic", "statusStorageTopic"}) {
-    if (after.text_at({"spec", field}) == before->text_at({"spec", field})) continue;
-    problems.push_back({std::string("/spec/") + field, "cannot change: create a new KafkaConnect"});
+    check_same(after, before, {"spec", field}, problems);
   }
 }
 
 void check_connector(const kube::Object& after, const kube::Object* before, std::vector<Problem>& problems) {
   check_config(after, "config", problems);
   check_same_subject(after, before, "name", problems);
-  if (before != nullptr && connect_of(after) != connect_of(*before)) {
-    problems.push_back({"/spec/connectRef/name", "cannot change: create a new KafkaConnector"});
-  }
+  check_same(after, before, {"spec", "connectRef", "name"}, problems);
   // Kafka Connect would create such a connector, but under another name or with no URL that reaches it.
   // Workers forward a request for "a;b" to their leader as one for "a".
   const std::string name = name_in_connect(after);

@@ -64,22 +64,15 @@ class Reader {
 // Writes one struct as a JSON object. Leaves out optional members without a value.
 class Writer {
  public:
-  Json take() { return std::move(object_); }
-
-  template <class Member>
-  void operator()(const char* name, const Member& member) {
-    write(object_, name, member);
-  }
-
- private:
   template <class T>
-  static void write(Json& object, const char* name, const std::optional<T>& member) {
-    if (member) object[name] = json_of(*member);
+  void operator()(const char* name, const std::optional<T>& member) {
+    if (member) object_[name] = json_of(*member);
   }
   template <class T>
-  static void write(Json& object, const char* name, const T& member) {
-    object[name] = json_of(member);
+  void operator()(const char* name, const T& member) {
+    object_[name] = json_of(member);
   }
+
   template <class T>
   static Json json_of(const std::vector<T>& list) {
     Json result = Json::array();
@@ -94,19 +87,13 @@ class Writer {
     } else {
       Writer writer;
       visit_fields(writer, value);
-      return writer.take();
+      return std::move(writer.object_);
     }
   }
 
+ private:
   Json object_ = Json::object();
 };
-
-template <class Struct>
-Json written(const Struct& value) {
-  Writer writer;
-  visit_fields(writer, value);
-  return writer.take();
-}
 
 template <class Spec>
 void read_members(const Json& spec, Spec& into) {
@@ -140,19 +127,19 @@ void read_spec(const Json& spec, KafkaMirrorSpec& into) { read_members(spec, int
 void read_spec(const Json& spec, KafkaSchemaSpec& into) { read_members(spec, into); }
 void read_spec(const Json& spec, KafkaConnectSpec& into) { read_members(spec, into); }
 void read_spec(const Json& spec, KafkaConnectorSpec& into) { read_members(spec, into); }
-Json to_json(const KafkaClusterStatus& status) { return written(status); }
-Json to_json(const KafkaTopicStatus& status) { return written(status); }
-Json to_json(const KafkaUserStatus& status) { return written(status); }
-Json to_json(const KafkaGroupStatus& status) { return written(status); }
-Json to_json(const KafkaMirrorStatus& status) { return written(status); }
-Json to_json(const KafkaSchemaStatus& status) { return written(status); }
-Json to_json(const KafkaConnectStatus& status) { return written(status); }
-Json to_json(const KafkaConnectorStatus& status) { return written(status); }
-Json to_json(const LoadStatus& load) { return written(load); }
-Json to_json(const NetworkPeer& peer) { return written(peer); }
-Json to_json(const Condition& condition) { return written(condition); }
-Json to_json(const BackupStatus& backup) { return written(backup); }
-Json to_json(const RestoreStatus& restore) { return written(restore); }
+Json to_json(const KafkaClusterStatus& status) { return Writer::json_of(status); }
+Json to_json(const KafkaTopicStatus& status) { return Writer::json_of(status); }
+Json to_json(const KafkaUserStatus& status) { return Writer::json_of(status); }
+Json to_json(const KafkaGroupStatus& status) { return Writer::json_of(status); }
+Json to_json(const KafkaMirrorStatus& status) { return Writer::json_of(status); }
+Json to_json(const KafkaSchemaStatus& status) { return Writer::json_of(status); }
+Json to_json(const KafkaConnectStatus& status) { return Writer::json_of(status); }
+Json to_json(const KafkaConnectorStatus& status) { return Writer::json_of(status); }
+Json to_json(const LoadStatus& load) { return Writer::json_of(load); }
+Json to_json(const NetworkPeer& peer) { return Writer::json_of(peer); }
+Json to_json(const Condition& condition) { return Writer::json_of(condition); }
+Json to_json(const BackupStatus& backup) { return Writer::json_of(backup); }
+Json to_json(const RestoreStatus& restore) { return Writer::json_of(restore); }
 
 std::optional<BackupStatus> backup_status_of(const kube::Object& cluster) {
   return status_part<BackupStatus>(cluster, "backup");
