@@ -42,58 +42,40 @@ class GrpcClusterAdmin final : public ClusterAdmin {
   std::vector<Result<rpc::BrokerSelf>> ask_each() override;
 
   Result<metadata::MayStopReply> may_stop(const metadata::MayStop& question) override {
-    v1::MayStopRequest request;
-    rpc::encode(question, request);
-    TRY_ASSIGN(const auto reply, ask<v1::MayStopReply>(&Stub::MayStop, request));
+    TRY_ASSIGN(const auto reply, ask(&Stub::MayStop, question));
     return rpc::decode(reply);
   }
   Result<bool> release_permit(BrokerId node, const std::string& holder) override {
-    v1::ReleasePermitRequest request;
-    rpc::encode(metadata::ReleasePermit{node, holder}, request);
-    TRY_ASSIGN(const auto reply, ask<v1::ReleasePermitReply>(&Stub::ReleasePermit, request));
+    TRY_ASSIGN(const auto reply, ask(&Stub::ReleasePermit, metadata::ReleasePermit{node, holder}));
     return reply.was_held();
   }
   Result<metadata::DrainLeadershipReply> drain_leadership(BrokerId node) override {
-    v1::DrainLeadershipRequest request;
-    rpc::encode(metadata::DrainLeadership{node}, request);
-    TRY_ASSIGN(const auto reply, ask<v1::DrainLeadershipReply>(&Stub::DrainLeadership, request));
+    TRY_ASSIGN(const auto reply, ask(&Stub::DrainLeadership, metadata::DrainLeadership{node}));
     return rpc::decode(reply);
   }
   Status decommission(BrokerId node, int32_t moves_max) override {
-    v1::DecommissionRequest request;
-    rpc::encode(metadata::Decommission{node, moves_max}, request);
-    TRY(ask<v1::DecommissionReply>(&Stub::Decommission, request));
+    TRY(ask(&Stub::Decommission, metadata::Decommission{node, moves_max}));
     return ok();
   }
   Result<bool> cancel_decommission(BrokerId node) override {
-    v1::CancelDecommissionRequest request;
-    rpc::encode(metadata::CancelDecommission{node}, request);
-    TRY_ASSIGN(const auto reply, ask<v1::CancelDecommissionReply>(&Stub::CancelDecommission, request));
+    TRY_ASSIGN(const auto reply, ask(&Stub::CancelDecommission, metadata::CancelDecommission{node}));
     return reply.was_decommissioned();
   }
   Result<metadata::MovePlan> plan_rebalance() override {
-    v1::PlanMovesRequest request;
-    rpc::encode(metadata::PlanMoves{}, request);
-    TRY_ASSIGN(const auto reply, ask<v1::MovesReply>(&Stub::PlanMoves, request));
+    TRY_ASSIGN(const auto reply, ask(&Stub::PlanMoves, metadata::PlanMoves{}));
     return rpc::decode(reply);
   }
   Result<metadata::MovePlan> rebalance(int32_t moves_max) override {
-    v1::RebalanceRequest request;
-    rpc::encode(metadata::Rebalance{moves_max}, request);
-    TRY_ASSIGN(const auto reply, ask<v1::MovesReply>(&Stub::Rebalance, request));
+    TRY_ASSIGN(const auto reply, ask(&Stub::Rebalance, metadata::Rebalance{moves_max}));
     return rpc::decode(reply);
   }
   Result<metadata::BalancePreview> preview_balance(const metadata::PreviewBalance& wanted) override {
-    v1::PreviewBalanceRequest request;
-    rpc::encode(wanted, request);
-    TRY_ASSIGN(const auto reply, ask<v1::BalancePreview>(&Stub::PreviewBalance, request));
+    TRY_ASSIGN(const auto reply, ask(&Stub::PreviewBalance, wanted));
     return rpc::decode(reply);
   }
   Status unregister(BrokerId node) override {
-    v1::UnregisterRequest request;
-    rpc::encode(metadata::UnregisterBroker{node}, request);
     Failures before;
-    const auto reply = ask<v1::UnregisterReply>(&Stub::Unregister, request, &before);
+    const auto reply = ask(&Stub::Unregister, metadata::UnregisterBroker{node}, &before);
     if (reply) return ok();
     // An earlier address may have unregistered the broker although its reply was lost. The next address then does not
     // know the broker any more.
@@ -123,8 +105,10 @@ class GrpcClusterAdmin final : public ClusterAdmin {
   }
 
   // Asks the addresses in turn until one serves the call.
-  template <class Reply, class Request>
-  Result<Reply> ask(Method<Request, Reply> method, const Request& request, Failures* failures = nullptr) {
+  template <class Reply, class Request, class Command>
+  Result<Reply> ask(Method<Request, Reply> method, const Command& command, Failures* failures = nullptr) {
+    Request request;
+    rpc::encode(command, request);
     const Deadline deadline = Deadline::in(options_.timeout);
     TRY(ask_for_cluster_id(deadline));
     Failures own;

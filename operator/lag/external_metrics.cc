@@ -4,6 +4,7 @@
 #include <cmath>
 #include <nlohmann/json.hpp>
 
+#include "broker/base/url.h"
 #include "operator/kube/time.h"
 #include "operator/lag/utilization.h"
 
@@ -19,9 +20,7 @@ constexpr double kValueMax = 9e15;  // Kubernetes computes with thousandths in 6
 
 // Names go into requests to the API server, so they may have only the characters of a label's value.
 bool is_label_value(std::string_view text) {
-  const auto is_alnum = [](char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0; };
-  return !text.empty() && is_alnum(text.front()) &&
-         std::all_of(text.begin(), text.end(), [&](char c) { return is_alnum(c) || c == '-' || c == '_' || c == '.'; });
+  return !text.empty() && is_alphanumeric(text.substr(0, 1), "") && is_alphanumeric(text, "-_.");
 }
 
 Result<kube::Labels> labels_in(std::string_view selector, bool is_of_group) {
@@ -81,8 +80,7 @@ Result<Json> get(kube::Client& kube, ClusterLags& lags, std::string_view path, s
   path.remove_prefix(namespaces.size());
   const std::string name_space(path.substr(0, path.find('/')));
   const std::string name(path.substr(std::min(name_space.size() + 1, path.size())));
-  const auto measure =
-      std::find_if(kMeasures.begin(), kMeasures.end(), [&](const Measure& one) { return one.name == name; });
+  const auto measure = std::ranges::find(kMeasures, std::string_view(name), &Measure::name);
   const bool is_lag = measure != kMeasures.end();
   if ((!is_lag && name != kUtilizationMetric) || !is_label_value(name_space)) {
     return Error{Errc::not_found, "namespace " + name_space + " has no metric " + name};

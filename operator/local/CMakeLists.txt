@@ -8,7 +8,6 @@ operator_library(local
     pod_command.cc
     pod_names.cc
     pod_ports.cc
-    pod_status.cc
     pod_volumes.cc
     pods.cc
     private_file.cc

@@ -3,7 +3,6 @@
 #include <nlohmann/json.hpp>
 
 #include "operator/local/object_rules.h"
-#include "operator/local/store_subscription.h"
 
 namespace millrace::local {
 

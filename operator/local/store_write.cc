@@ -4,7 +4,6 @@
 #include "operator/kube/time.h"
 #include "operator/local/object_rules.h"
 #include "operator/local/store.h"
-#include "operator/local/store_subscription.h"
 
 namespace millrace::local {
 

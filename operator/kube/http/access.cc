@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "broker/base/strings.h"
 #include "broker/tls/base64.h"
 #include "operator/api/yaml_json.h"
 #include "operator/kube/http/url.h"
@@ -79,9 +80,7 @@ class Kubeconfig {
 
   // The files, for messages.
   std::string file_names() const {
-    std::string result;
-    for (const auto& [path, object] : files_) result.append(result.empty() ? "" : ", ").append(path);
-    return result;
+    return join(files_, ", ", [](const auto& file) { return file.first; });
   }
   // "; there is: a, b" with the names in a list, or "".
   std::string others(const std::string& list) const {
@@ -268,12 +267,9 @@ Result<Access> read_kubeconfig(io::FileSystem& fs, const std::vector<std::string
 
 std::vector<std::string> kubeconfig_paths(const Environment& environment) {
   std::vector<std::string> result;
-  std::string_view left;
   const std::string named = environment("KUBECONFIG");
-  for (left = named; !left.empty();) {
-    const size_t end = std::min(left.find(':'), left.size());
-    if (end > 0) result.emplace_back(left.substr(0, end));
-    left.remove_prefix(std::min(end + 1, left.size()));
+  for (const std::string_view path : split(named, ':')) {
+    if (!path.empty()) result.emplace_back(path);
   }
   if (result.empty()) result.push_back(io::join_path(environment("HOME"), ".kube/config"));
   return result;

@@ -2,6 +2,8 @@
 
 #include <nlohmann/json.hpp>
 
+#include "broker/base/url.h"
+
 namespace millrace::kube::http {
 
 using kube::Json;
@@ -20,36 +22,21 @@ std::string budgets_in(const Object& status) {
 
 }  // namespace
 
-std::string url_encoded(std::string_view text) {
-  constexpr std::string_view kDigits = "0123456789ABCDEF";
-  constexpr std::string_view kPlain = "-._~";
-  std::string result;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    const bool is_letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-    if (is_letter || kPlain.find(c) != std::string_view::npos) {
-      result += c;
-    } else {
-      result.append({'%', kDigits[byte >> 4], kDigits[byte & 15]});
-    }
-  }
-  return result;
-}
-
 std::string selector_text(const std::map<std::string, std::string>& selector) {
   std::string result;
   for (const auto& [name, value] : selector) {
     result.append(result.empty() ? "" : ",").append(name).append("=").append(value);
   }
-  return url_encoded(result);
+  return percent_encoded(result);
 }
 
 std::string path_of(const kube::Kind& kind, std::string_view name_space, std::string_view name) {
   std::string path = kind.api_version.find('/') == std::string_view::npos ? "/api/" : "/apis/";
   path += kind.api_version;
-  if (kind.scope == kube::Scope::name_space && !name_space.empty()) path += "/namespaces/" + url_encoded(name_space);
+  if (kind.scope == kube::Scope::name_space && !name_space.empty())
+    path += "/namespaces/" + percent_encoded(name_space);
   path.append("/").append(kind.plural);
-  if (!name.empty()) path += "/" + url_encoded(name);
+  if (!name.empty()) path += "/" + percent_encoded(name);
   return path;
 }
 

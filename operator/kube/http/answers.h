@@ -14,8 +14,6 @@ namespace millrace::kube::http {
 // /apis/apps/v1/namespaces/NS/statefulsets/NAME. Without a name: the path of the list. Without a namespace: the path
 // for all namespaces.
 std::string path_of(const kube::Kind& kind, std::string_view name_space, std::string_view name);
-// Encodes a value for a path or query (RFC 3986).
-std::string url_encoded(std::string_view text);
 // "a=1,b=2", URL-encoded. For labels and for fields.
 std::string selector_text(const std::map<std::string, std::string>& selector);
 

@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "broker/base/url.h"
 #include "broker/http/connection.h"
 #include "operator/kube/http/answers.h"
 #include "operator/kube/http/api_watch.h"
@@ -9,16 +10,17 @@
 
 namespace millrace::kube::http {
 
-using kube::Json;
-using kube::Object;
-using kube::ObjectKey;
-
 namespace {
 
 Result<const kube::Kind*> kind_of(std::string_view name) {
   const kube::Kind* const kind = kube::find_kind(name);
   if (kind == nullptr) return Error{Errc::invalid_argument, "unknown kind " + std::string(name)};
   return kind;
+}
+
+Result<std::string> object_path(const ObjectKey& key) {
+  TRY_ASSIGN(const kube::Kind* const kind, kind_of(key.kind));
+  return path_of(*kind, key.name_space, key.name);
 }
 
 }  // namespace
@@ -39,21 +41,21 @@ Result<Object> ApiClient::exchange(const HttpRequest& request, const std::string
 }
 
 Result<Object> ApiClient::get(const ObjectKey& key) {
-  TRY_ASSIGN(const kube::Kind* const kind, kind_of(key.kind));
-  return exchange({.method = "GET", .target = path_of(*kind, key.name_space, key.name), .body = ""}, key.to_string());
+  TRY_ASSIGN(const std::string at, object_path(key));
+  return exchange({.method = "GET", .target = at, .body = ""}, key.to_string());
 }
 
 Result<std::string> ApiClient::read_from_pod(const ObjectKey& pod, uint16_t port, const std::string& path) {
-  TRY_ASSIGN(const kube::Kind* const kind, kind_of(pod.kind));
-  const std::string target = path_of(*kind, pod.name_space, pod.name) + ":" + std::to_string(port) + "/proxy" + path;
+  TRY_ASSIGN(const std::string at, object_path(pod));
+  const std::string target = at + ":" + std::to_string(port) + "/proxy" + path;
   TRY_ASSIGN(HttpAnswer answer, http_.call({.method = "GET", .target = target, .body = ""}));
   if (answer.status >= 300) return object_of(answer, path + " of " + pod.to_string()).error();
   return std::move(answer.body);
 }
 
 Result<std::unique_ptr<RawConnection>> ApiClient::forward_port(const ObjectKey& pod, uint16_t port, int cancel) {
-  TRY_ASSIGN(const kube::Kind* const kind, kind_of(pod.kind));
-  const std::string target = path_of(*kind, pod.name_space, pod.name) + "/portforward?ports=" + std::to_string(port);
+  TRY_ASSIGN(const std::string at, object_path(pod));
+  const std::string target = at + "/portforward?ports=" + std::to_string(port);
   TRY_ASSIGN(Http::Upgrade upgrade, http_.open_web_socket(target, kPortProtocol, cancel));
   if (upgrade.connection) return std::move(upgrade.connection);
   std::string about = "port forwarding to " + pod.to_string();
@@ -82,7 +84,7 @@ Result<ApiClient::Listed> ApiClient::list_pages(const kube::Kind& kind, const st
       for (const Object& object : std::exchange(result.objects, {})) instead_of_keeping(object);
     }
     result.resource_version = list.resource_version();
-    next = url_encoded(list.text_at({"metadata", "continue"}));
+    next = percent_encoded(list.text_at({"metadata", "continue"}));
   } while (!next.empty());
   return result;
 }
@@ -125,25 +127,21 @@ Result<Object> ApiClient::create(const Object& object) {
 }
 
 Result<Object> ApiClient::update(const Object& object) {
-  TRY_ASSIGN(const kube::Kind* const kind, kind_of(object.kind()));
-  return exchange(
-      {.method = "PUT", .target = path_of(*kind, object.name_space(), object.name()), .body = object.to_text()},
-      object.key().to_string());
+  TRY_ASSIGN(const std::string at, object_path(object.key()));
+  return exchange({.method = "PUT", .target = at, .body = object.to_text()}, object.key().to_string());
 }
 
 Result<Object> ApiClient::update_status(const Object& object) {
-  TRY_ASSIGN(const kube::Kind* const kind, kind_of(object.kind()));
-  return exchange({.method = "PUT",
-                   .target = path_of(*kind, object.name_space(), object.name()) + "/status",
-                   .body = object.to_text()},
+  TRY_ASSIGN(const std::string at, object_path(object.key()));
+  return exchange({.method = "PUT", .target = at + "/status", .body = object.to_text()},
                   "status of " + object.key().to_string());
 }
 
 Status ApiClient::scale(const Object& object, int32_t replicas) {
-  TRY_ASSIGN(const kube::Kind* const kind, kind_of(object.kind()));
+  TRY_ASSIGN(const std::string at, object_path(object.key()));
   const Json scale{{"metadata", {{"resourceVersion", object.resource_version()}}}, {"spec", {{"replicas", replicas}}}};
   TRY(exchange({.method = "PATCH",
-                .target = path_of(*kind, object.name_space(), object.name()) + "/scale",
+                .target = at + "/scale",
                 .body = scale.dump(),
                 .content_type = "application/merge-patch+json"},
                "scale of " + object.key().to_string()));
@@ -151,42 +149,39 @@ Status ApiClient::scale(const Object& object, int32_t replicas) {
 }
 
 Result<Object> ApiClient::apply(const Object& object, std::string_view manager) {
-  TRY_ASSIGN(const kube::Kind* const kind, kind_of(object.kind()));
+  TRY_ASSIGN(const std::string at, object_path(object.key()));
   return exchange({.method = "PATCH",
-                   .target = path_of(*kind, object.name_space(), object.name()) +
-                             "?force=true&fieldManager=" + url_encoded(manager),
+                   .target = at + "?force=true&fieldManager=" + percent_encoded(manager),
                    .body = object.to_text(),
                    .content_type = "application/apply-patch+yaml"},
                   object.key().to_string());
 }
 
 Status ApiClient::remove_with(const ObjectKey& key, const kube::Removal& how) {
-  TRY_ASSIGN(const kube::Kind* const kind, kind_of(key.kind));
+  TRY_ASSIGN(const std::string at, object_path(key));
   Json options{{"apiVersion", "v1"},
                {"kind", "DeleteOptions"},
                {"propagationPolicy", how.keeps_owned ? "Orphan" : "Background"}};
   if (how.is_urgent) options["gracePeriodSeconds"] = 1;
   if (!how.uid.empty()) options["preconditions"]["uid"] = std::string(how.uid);
   if (!how.version.empty()) options["preconditions"]["resourceVersion"] = std::string(how.version);
-  TRY(exchange({.method = "DELETE", .target = path_of(*kind, key.name_space, key.name), .body = options.dump()},
-               key.to_string()));
+  TRY(exchange({.method = "DELETE", .target = at, .body = options.dump()}, key.to_string()));
   return ok();
 }
 
 Status ApiClient::evict(const ObjectKey& pod, std::string_view uid) {
-  TRY_ASSIGN(const kube::Kind* const kind, kind_of(pod.kind));
+  TRY_ASSIGN(const std::string at, object_path(pod));
   Json eviction{{"apiVersion", "policy/v1"},
                 {"kind", "Eviction"},
                 {"metadata", {{"name", pod.name}, {"namespace", pod.name_space}}}};
   if (!uid.empty()) eviction["deleteOptions"] = {{"preconditions", {{"uid", std::string(uid)}}}};
-  TRY(exchange(
-      {.method = "POST", .target = path_of(*kind, pod.name_space, pod.name) + "/eviction", .body = eviction.dump()},
-      "eviction of " + pod.to_string()));
+  TRY(exchange({.method = "POST", .target = at + "/eviction", .body = eviction.dump()},
+               "eviction of " + pod.to_string()));
   return ok();
 }
 
 Result<bool> ApiClient::has_group(std::string_view group) {
-  const Result<Object> found = exchange({.method = "GET", .target = "/apis/" + url_encoded(group), .body = ""},
+  const Result<Object> found = exchange({.method = "GET", .target = "/apis/" + percent_encoded(group), .body = ""},
                                         "API group " + std::string(group));
   if (!found && found.error().code != Errc::not_found) return found.error();
   return found.has_value();
@@ -195,7 +190,7 @@ Result<bool> ApiClient::has_group(std::string_view group) {
 Result<std::unique_ptr<kube::Watch>> ApiClient::watch(const kube::WatchScope& scope,
                                                       std::function<void(const kube::WatchEvent&)> handler) {
   TRY_ASSIGN(const kube::Kind* const known, kind_of(scope.kind));
-  const std::string query = "labelSelector=" + url_encoded(scope.label);  // the name alone selects every value
+  const std::string query = "labelSelector=" + percent_encoded(scope.label);  // the name alone selects every value
   TRY_ASSIGN(Listed listed, list_all(*known, scope.name_space, query));
   return std::unique_ptr<kube::Watch>(
       std::make_unique<ApiWatch>(http_, metrics_,

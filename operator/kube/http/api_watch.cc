@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "broker/base/url.h"
 #include "operator/kube/http/answers.h"
 #include "operator/kube/http/api_client.h"
 #include "operator/kube/http/logger.h"
@@ -56,7 +57,8 @@ void ApiWatch::run() {
 ApiWatch::End ApiWatch::follow() {
   buffer_.clear();
   has_heard_ = has_failed_ = false;
-  const std::string target = begin_.target + "&watch=1&allowWatchBookmarks=true&resourceVersion=" + url_encoded(at_) +
+  const std::string target = begin_.target +
+                             "&watch=1&allowWatchBookmarks=true&resourceVersion=" + percent_encoded(at_) +
                              "&timeoutSeconds=" + std::to_string(kSecondsMax);
   const Result<HttpAnswer> answer = stream_.get(target, [this](std::string_view piece) {
     buffer_ += piece;

@@ -4,13 +4,13 @@
 #include <optional>
 
 #include "broker/base/numbers.h"
+#include "broker/base/strings.h"
+#include "broker/base/url.h"
 #include "broker/http/client.h"
 #include "broker/http/connection.h"
 #include "broker/tls/base64.h"
 #include "broker/tls/crypto.h"
-#include "operator/kube/http/answers.h"
 #include "operator/kube/http/port_frames.h"
-#include "operator/kube/http/redirects.h"
 #include "operator/kube/http/tls.h"
 
 namespace millrace::kube::http {
@@ -20,6 +20,7 @@ namespace {
 namespace web = millrace::http;
 
 constexpr int kSwitchingProtocols = 101, kUnauthorized = 401, kForbidden = 403;
+constexpr int kRedirectsMax = 10;
 
 Error no_answer(Error error, const Access& access) {
   if (error.code == Errc::malformed || error.code == Errc::message_too_large) error.code = Errc::connection_closed;
@@ -45,7 +46,7 @@ web::Request request_for(const Access& access, const Identity& identity, const s
   if (!access.as.uid.empty()) headers.emplace_back("Impersonate-Uid", access.as.uid);
   for (const std::string& group : access.as.groups) headers.emplace_back("Impersonate-Group", group);
   for (const auto& [name, values] : access.as.extra) {
-    for (const std::string& value : values) headers.emplace_back("Impersonate-Extra-" + url_encoded(name), value);
+    for (const std::string& value : values) headers.emplace_back("Impersonate-Extra-" + percent_encoded(name), value);
   }
   return request;
 }
@@ -83,6 +84,46 @@ Result<web::Options> client_options(const Access& access, const Identity& identi
     options.tls = web::always(std::move(context));
   }
   return options;
+}
+
+bool keeps_method(int status, const std::string& method) {
+  return status == 307 || status == 308 || (method == "GET" && status >= 301 && status <= 303);
+}
+
+// RFC 3986, without dot segments.
+Result<millrace::Url> url_of_location(const millrace::Url& from, const std::string& location) {
+  if (location.starts_with("//")) return parse_url((from.is_tls ? "https:" : "http:") + location);
+  if (location.starts_with('/')) return parse_url(from.origin() + location);
+  if (location.find("://") < location.find('?')) return parse_url(location);
+  const std::string path = from.target.substr(0, from.target.find('?'));
+  return parse_url(from.origin() + (location.starts_with('?') ? path : path.substr(0, path.rfind('/') + 1)) + location);
+}
+
+// Pods and aggregated APIs can redirect, too, and anybody can get a certificate that the system trusts.
+bool may_get_credentials(const millrace::Url& to, const Access& access) {
+  if (to.is_tls != access.is_tls) return false;
+  if (equal_ignoring_case(to.host, access.host)) return to.port == access.port || access.is_verified;
+  return access.is_tls && access.is_verified && !access.ca_pem.empty();
+}
+
+// Sends a request with its credentials, and follows redirects as kubectl does. It does not follow one that would change
+// the method, or one that would give the credentials to a server which the cluster's authority does not vouch for.
+// Further error: io for such a redirect.
+Result<web::Response> send_with_redirects(web::Client& client, web::Request request, const Access& access) {
+  const std::string server = "the API server at " + request.url.origin();
+  for (int redirects = 0; redirects <= kRedirectsMax; ++redirects) {
+    TRY_ASSIGN(web::Response response, client.send(request));
+    const std::string location = response.header("location");
+    if (location.empty() || !keeps_method(response.status, request.method)) return response;
+    const Result<millrace::Url> next = url_of_location(request.url, location.substr(0, location.find('#')));
+    if (!next) return Error{Errc::io, server + " redirects to a URL that " + next.error().context};
+    if (!may_get_credentials(*next, access)) {
+      return Error{Errc::io, server + " redirects to " + next->origin() +
+                                 "; if that is the API server, name it as the server in the kubeconfig"};
+    }
+    request.url = *next;
+  }
+  return Error{Errc::io, server + " redirects more than " + std::to_string(kRedirectsMax) + " times"};
 }
 
 }  // namespace

@@ -102,12 +102,8 @@ Result<std::optional<Proxy>> proxy_in(const Environment& environment, std::strin
   const std::optional<Address> address = address_of(server);
   if (server == "localhost" || (address && is_loopback(*address))) return std::optional<Proxy>();
   const std::string excluded = either("NO_PROXY", "no_proxy").second;
-  for (size_t at = 0; at < excluded.size();) {
-    const size_t end = std::min(excluded.find(',', at), excluded.size());
-    if (excludes(cleaned(std::string_view(excluded).substr(at, end - at)), server, address, port)) {
-      return std::optional<Proxy>();
-    }
-    at = end + 1;
+  for (const std::string_view entry : split(excluded, ',')) {
+    if (excludes(cleaned(entry), server, address, port)) return std::optional<Proxy>();
   }
   if (url.find("://") == std::string::npos) url.insert(0, "http://");
   TRY_ASSIGN(Proxy proxy, read_proxy("the environment variable " + name, url));
