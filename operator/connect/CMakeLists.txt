@@ -7,8 +7,8 @@ operator_library(connect
     kafka/connector_names.cc kafka/facts.cc kafka/permissions.cc kafka/sink_lags.cc
     kafka/used_topics.cc
     workers/config_files.cc workers/credentials.cc workers/group_names.cc workers/login.cc workers/objects.cc workers/observed.cc
-    workers/plugins.cc workers/pod_template.cc workers/revisions.cc workers/report.cc workers/rest_keys.cc
-    workers/workers_state.cc workers/rollout.cc workers/worker_pod.cc workers/workers.cc
+    workers/plugins.cc workers/revisions.cc workers/report.cc workers/rest_keys.cc
+    workers/rollout.cc workers/worker_pod.cc workers/workers.cc
   TESTS
     kafka/facts_test.cc kafka/permissions_test.cc
     rest/client_test.cc rest/redactor_test.cc

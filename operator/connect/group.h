@@ -1,5 +1,7 @@
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <chrono>
 #include <map>
 #include <optional>
@@ -27,6 +29,9 @@ struct GroupNames {
   std::string config_topic;
   std::string offset_topic;
   std::string status_topic;
+
+  std::array<std::string, 3> topics() const { return {config_topic, offset_topic, status_topic}; }
+  bool has_topic(const std::string& name) const { return std::ranges::count(topics(), name) > 0; }
 };
 
 struct Worker {

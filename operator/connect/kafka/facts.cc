@@ -58,10 +58,6 @@ constexpr const char* kTopicCleanup = "cleanup.policy";
 constexpr const char* kKeyValidation = "confluent.key.schema.validation";
 constexpr const char* kValueValidation = "confluent.value.schema.validation";
 
-bool is_storage_topic(const std::string& topic, const GroupNames& names) {
-  return topic == names.config_topic || topic == names.offset_topic || topic == names.status_topic;
-}
-
 // Continues a sentence that begins with the topic.
 std::string flaw_of_topic(const admin::TopicDescription& topic, const std::vector<kafka_client::ConfigEntry>& config,
                           const Group& group) {
@@ -107,7 +103,7 @@ Result<std::string> find_mirrored_storage(admin::Client& kafka, const GroupNames
   for (const auto& mirror : response->mirrors) {
     for (const auto& topic : mirror.topics) {
       if (topic.state == state::kPromoted || topic.state == state::kSkipped || topic.state == state::kDeleted) continue;
-      if (!is_storage_topic(topic.name, names)) continue;
+      if (!names.has_topic(topic.name)) continue;
       return "topic " + topic.name + " is read-only, because it belongs to mirror " + mirror.name +
              ". To run the workers in this cluster, stop those of the other cluster and promote the mirror";
     }
@@ -120,7 +116,7 @@ Result<std::string> find_mirrored_storage(admin::Client& kafka, const GroupNames
 Result<std::string> check_storage_topics(kafka_client::Cluster& cluster, admin::Client& kafka,
                                          const kafka_client::ClusterView& view, const Group& group) {
   for (const admin::TopicDescription& topic : view.topics) {
-    if (!is_storage_topic(topic.name, group.names)) continue;
+    if (!group.names.has_topic(topic.name)) continue;
     protocol::DescribeConfigsRequest request;
     kafka_client::add_resource(request, admin::topic_resource(topic.name),
                                std::vector<std::string>{kTopicOwner, kTopicCleanup, kKeyValidation, kValueValidation});
@@ -140,7 +136,7 @@ Result<std::string> check_storage_topics(kafka_client::Cluster& cluster, admin::
   // A worker becomes ready only after it has created its topics.
   const bool is_running = std::ranges::any_of(group.workers, &Worker::is_ready);
   for (const auto& [topic, error] : view.errors) {
-    if (!is_running || !is_storage_topic(topic, group.names)) continue;
+    if (!is_running || !group.names.has_topic(topic)) continue;
     Result<std::string> trashed = find_trashed_storage(kafka, topic);
     if (!trashed || !trashed->empty()) return trashed;
   }

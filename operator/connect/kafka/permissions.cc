@@ -204,7 +204,7 @@ std::vector<std::string> missing_acls_of_workers(const Group& group, const Kafka
   AclAudit audit(group, facts);
   const GroupNames& names = group.names;
   audit.need({Operation::read}, ResourceType::group, names.id, "group " + names.id);
-  for (const std::string& topic : {names.config_topic, names.offset_topic, names.status_topic}) {
+  for (const std::string& topic : names.topics()) {
     audit.need_topic({Operation::read, Operation::write}, topic, true);
   }
   const std::string support = to_lower(trimmed_property(group.connect.config, "exactly.once.source.support"));

@@ -33,8 +33,8 @@ std::string default_group_id(const kube::Object& connect, const api::KafkaCluste
 
 std::string shared_name(const GroupNames& a, const GroupNames& b) {
   if (a.id == b.id) return "group " + a.id;
-  for (const std::string& topic : {a.config_topic, a.offset_topic, a.status_topic}) {
-    if (topic == b.config_topic || topic == b.offset_topic || topic == b.status_topic) return "topic " + topic;
+  for (const std::string& topic : a.topics()) {
+    if (b.has_topic(topic)) return "topic " + topic;
   }
   return "";
 }
@@ -68,9 +68,7 @@ GroupNames group_names_of(const kube::Object& connect, const api::KafkaCluster& 
 }
 
 std::string group_annotation(const Group& group) {
-  const GroupNames& names = group.names;
-  return group.cluster->uid + "," + names.id + "," + names.config_topic + "," + names.offset_topic + "," +
-         names.status_topic;
+  return group.cluster->uid + "," + group.names.id + "," + join(group.names.topics(), ",");
 }
 
 std::string name_held_by(const kube::Object& pod, const Group& group) {
@@ -94,7 +92,7 @@ bool admits_workers(const api::KafkaCluster& cluster, const std::string& name_sp
 
 std::optional<plan::Condition> fault_of_names(const kube::Object& connect, const api::KafkaCluster& cluster) {
   const GroupNames names = group_names_of(connect, cluster);
-  const std::array topics{names.config_topic, names.offset_topic, names.status_topic};
+  const std::array topics = names.topics();
   for (const std::string& topic : topics) {
     if (std::count(topics.begin(), topics.end(), topic) > 1) {
       return stalled("InvalidSpec", "the workers need three different topics, but the spec repeats " + topic);

@@ -120,7 +120,7 @@ std::string topic_awaiting_promotion(const kube::Object& object, const Group& gr
   const Result<api::KafkaMirror> mirror = api::KafkaMirror::from(object);
   if (!mirror || mirror->cluster != group.connect.cluster) return "";
   const auto properties = plan::mirror_properties(*mirror, group.cluster->namespace_prefixes);
-  for (const std::string& topic : {group.names.config_topic, group.names.offset_topic, group.names.status_topic}) {
+  for (const std::string& topic : group.names.topics()) {
     if (properties && plan::selects_topic(*properties, topic)) return topic;
   }
   return "";

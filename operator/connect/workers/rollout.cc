@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "broker/base/printable.h"
+#include "operator/kube/text_hash.h"
 #include "operator/kube/time.h"
 
 namespace millrace::kafka_connect {
@@ -229,6 +231,27 @@ bool is_spared_from_change(const WorkerPod& pod, const WorkersState& observed, c
          });
 }
 
+bool tells_of_outage(const std::string& trace) {
+  for (const char* const status :
+       {"java.net.ConnectException", "java.net.NoRouteToHostException", "java.net.SocketException",
+        "java.net.UnknownHostException", "TimeoutException", "RetriableException"}) {
+    if (trace.find(status) != std::string::npos) return true;
+  }
+  return false;
+}
+
+TaskStatus task_status_of(const Instance& instance, const std::vector<WorkerPod>& pods) {
+  TaskStatus status;
+  for (const WorkerPod& pod : pods) {
+    if (pod.id != instance.worker_id || !pod.serves()) continue;
+    status.revision = pod.revision;
+    status.is_running = instance.state == "RUNNING";
+    status.has_failed = instance.state == "FAILED";
+  }
+  status.is_cut_off = status.has_failed && tells_of_outage(instance.trace);
+  return status;
+}
+
 }  // namespace
 
 void want_revision(const WorkerRevision& revision, const std::string& restart, Timestamp now_ms,
@@ -326,6 +349,53 @@ WorkerRestarts next_worker_restarts(const WorkersState& observed, const WorkersR
   restarts.wait = wait_for_restart(observed, record, next->credentials != credentials || record.has_failed(), is_first);
   if (restarts.wait.empty()) restarts.now.push_back(next);
   return restarts;
+}
+
+bool WorkersState::has_all_pods() const {
+  return std::ranges::count_if(pods, [&](const WorkerPod& pod) { return pod.ordinal < replicas; }) == replicas;
+}
+
+bool WorkersState::is_complete() const {
+  return has_all_pods() && std::ranges::all_of(pods, [&](const WorkerPod& pod) {
+           return (pod.serves() && pod.ordinal < replicas) || pod.is_stranded(now_ms);
+         });
+}
+
+bool WorkersState::awaits_credentials() const {
+  return std::ranges::any_of(pods,
+                             [&](const WorkerPod& pod) { return pod.serves() && pod.credentials != credentials; });
+}
+
+Timestamp WorkersState::last_ready_ms() const {
+  Timestamp last = 0;
+  for (const WorkerPod& pod : pods) {
+    if (pod.serves()) last = std::max(last, pod.since_ms);
+  }
+  return last;
+}
+
+std::vector<TaskStatus> task_statuses(const Connectors& connectors, const std::vector<WorkerPod>& pods,
+                                      const RestKeys& keys, const Redactor& redactor) {
+  std::vector<TaskStatus> statuses;
+  for (const auto& entry : connectors) {
+    const std::string& name = entry.first;
+    std::string config = name;
+    for (const auto& [key, value] : entry.second.config) config.append("\n").append(key).append("=").append(value);
+    const std::string hash = keys.keyed_hash(config);
+    const auto add = [&](const Instance& instance, const std::string& id) {
+      if (instance.state == "PAUSED" || instance.state == "STOPPED" || statuses.size() >= kWatchedTasksMax) return;
+      TaskStatus& status = statuses.emplace_back(task_status_of(instance, pods));
+      status.mark = kube::text_hash(name).append(id).append(":").append(hash);
+      status.connector = name;
+      if (status.is_running) return;
+      if (!id.empty()) status.words.append("task ").append(id).append(" of ");
+      status.words.append("connector ").append(printable(name.substr(0, Redactor::kLineBytesMax)));
+      if (status.has_failed) status.words.append(" (").append(redactor.cause(instance.trace)).append(")");
+    };
+    add(entry.second.instance, "");
+    for (const Instance& task : entry.second.tasks) add(task, std::to_string(task.id));
+  }
+  return statuses;
 }
 
 }  // namespace millrace::kafka_connect
