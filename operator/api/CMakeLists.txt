@@ -29,7 +29,7 @@ add_dependencies(generated api_fields)
 
 find_package(yaml-cpp REQUIRED)
 operator_library(api
-  SRCS listener.cc listener_rules.cc manifest.cc namespace_prefixes.cc connect_prefixes.cc quantity.cc resources.cc rules.cc schema.cc schema_tree.cc typed.cc yaml_json.cc
+  SRCS listener.cc listener_rules.cc manifest.cc namespace_prefixes.cc quantity.cc resources.cc rules.cc schema.cc schema_tree.cc typed.cc yaml_json.cc
   TESTS listener_test.cc manifest_test.cc samples_test.cc typed_test.cc
   DEPS kube
   LIBS yaml-cpp)

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "broker/base/edit_distance.h"
+#include "broker/base/strings.h"
 #include "operator/api/rules.h"
 #include "operator/api/schema_tree.h"
 
@@ -188,11 +189,8 @@ Status check_object(const kube::Object& after, const kube::Object* before) {
     problems = rule_problems(after, before);
   }
   if (problems.empty()) return ok();
-  std::string all;
-  for (const Problem& problem : problems) {
-    all += (all.empty() ? "" : "; ") + words_of(problem.pointer) + " " + problem.message;
-  }
-  return Error{Errc::invalid_argument, all};
+  const auto words = [](const Problem& problem) { return words_of(problem.pointer) + " " + problem.message; };
+  return Error{Errc::invalid_argument, join(problems, "; ", words)};
 }
 
 std::string words_of(std::string_view pointer) {

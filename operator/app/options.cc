@@ -6,6 +6,7 @@
 #include <ostream>
 
 #include "broker/base/host_port.h"
+#include "broker/base/strings.h"
 #include "operator/app/operator_runtime.h"
 
 namespace millrace::app {
@@ -26,9 +27,7 @@ CLI::Validator one_of(const std::map<std::string, Enum>& names) {
       text = std::to_string(static_cast<int>(found->second));
       return {};
     }
-    std::string all;
-    for (const auto& [name, value] : names) all.append(all.empty() ? "" : ", ").append(name);
-    return text + " is not one of " + all;
+    return text + " is not one of " + join(names, ", ", [](const auto& one) { return one.first; });
   };
   return {transform, ""};
 }

@@ -86,14 +86,13 @@ Object without_owner(const Object& object, const std::string& uid) {
 }
 
 // Ignores errors from concurrent changes. The next pass decides again.
-Status unless_raced(Status status) {
-  if (!status) {
-    const Errc code = status.error().code;
-    if (code == Errc::conflict || code == Errc::already_exists || code == Errc::not_found) return ok();
-  }
-  return status;
+template <class T>
+Status unless_raced(const Result<T>& result) {
+  if (result) return ok();
+  const Errc code = result.error().code;
+  return code == Errc::conflict || code == Errc::already_exists || code == Errc::not_found ? ok()
+                                                                                           : Status(result.error());
 }
-Status unless_raced(const Result<Object>& result) { return result ? ok() : unless_raced(Status(result.error())); }
 
 }  // namespace
 

@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "broker/base/strings.h"
 #include "broker/base/url.h"
 
 namespace millrace::kube::http {
@@ -23,11 +24,7 @@ std::string budgets_in(const Object& status) {
 }  // namespace
 
 std::string selector_text(const std::map<std::string, std::string>& selector) {
-  std::string result;
-  for (const auto& [name, value] : selector) {
-    result.append(result.empty() ? "" : ",").append(name).append("=").append(value);
-  }
-  return percent_encoded(result);
+  return percent_encoded(join(selector, ",", [](const auto& one) { return one.first + "=" + one.second; }));
 }
 
 std::string path_of(const kube::Kind& kind, std::string_view name_space, std::string_view name) {

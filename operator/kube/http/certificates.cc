@@ -7,11 +7,9 @@
 
 namespace millrace::kube::http {
 
-Bio reading(const std::string& pem) { return Bio(BIO_new_mem_buf(pem.data(), static_cast<int>(pem.size()))); }
-
 std::vector<Certificate> certificates_in(const std::string& pem) {
   std::vector<Certificate> result;
-  const Bio bio = reading(pem);
+  const tls::Bio bio = tls::reader_of(pem);
   for (;;) {
     if (Certificate one{PEM_read_bio_X509(bio.get(), nullptr, nullptr, nullptr)}) {
       result.push_back(std::move(one));

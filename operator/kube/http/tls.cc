@@ -34,7 +34,7 @@ int no_password(char* /*buffer*/, int /*size*/, int /*is_written*/, void* /*data
 
 Status present_certificate(SSL_CTX& context, const Identity& identity, const std::string& whose) {
   const std::vector<Certificate> chain = certificates_in(identity.certificate_pem);  // its issuers follow it
-  const Key key(PEM_read_bio_PrivateKey(reading(identity.key_pem).get(), nullptr, &no_password, nullptr));
+  const Key key(PEM_read_bio_PrivateKey(tls::reader_of(identity.key_pem).get(), nullptr, &no_password, nullptr));
   if (chain.empty() || !key) {
     return bad_tls_setting("the client certificate or its key cannot be read: " + last_tls_error(), whose);
   }
