@@ -5,7 +5,6 @@
 
 #include "operator/kube/guarded.h"
 #include "operator/kube/time.h"
-#include "operator/local/object_rules.h"
 #include "operator/local/pod_names.h"
 #include "operator/local/process_log.h"
 #include "operator/local/stateful_sets.h"

@@ -1,6 +1,5 @@
 #include "operator/connect/run/poller.h"
 
-#include <algorithm>
 #include <set>
 #include <utility>
 

@@ -1,7 +1,5 @@
 #include "operator/connect/workers/report.h"
 
-#include <algorithm>
-
 #include "broker/base/strings.h"
 #include "operator/connect/workers/config_files.h"
 #include "operator/connect/workers/group_names.h"

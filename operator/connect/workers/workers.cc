@@ -6,7 +6,6 @@
 #include <set>
 #include <utility>
 
-#include "broker/base/strings.h"
 #include "operator/connect/kafka/permissions.h"
 #include "operator/connect/workers/config_files.h"
 #include "operator/connect/workers/credentials.h"

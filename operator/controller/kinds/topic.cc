@@ -1,6 +1,5 @@
 // Observes a KafkaTopic. plan/topics/topic_plan.h has its plan and its invariants.
 
-#include <algorithm>
 #include <optional>
 #include <utility>
 
