@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <atomic>
 #include <deque>
+#include <functional>
 #include <utility>
 
 #include "broker/base/mutex.h"
@@ -147,20 +148,21 @@ class GrpcClusterAdmin final : public ClusterAdmin {
   std::string cluster_id_ GUARDED_BY(mutex_);
 };
 
-// ---- the state of the cluster
+// ---- calls to several brokers at once
 
 // A broker that hangs delays the answer by this time, and not by a whole attempt.
 constexpr milliseconds kNextBrokerAfter{100};
 
-// Calls of DescribeCluster that overlap. The destructor cancels those that are left, and waits for them.
+// Calls of one method that overlap. The destructor cancels those that are left, and waits for them.
+template <class Request, class Reply>
 class OverlappingCalls {
  public:
   struct Call {
     Call(size_t broker, const std::string& cluster_id, Deadline deadline) : at(broker), attempt(cluster_id, deadline) {}
     const size_t at;
     Attempt attempt;
-    v1::DescribeClusterRequest request;
-    v1::ClusterReport reply;
+    Request request;
+    Reply reply;
     grpc::Status status;
   };
 
@@ -168,19 +170,21 @@ class OverlappingCalls {
     for (Call& call : calls_) call.attempt.context()->TryCancel();
     while (open_ > 0) next(kNextBrokerAfter);
   }
-  size_t begun() const { return calls_.size(); }
+  const std::deque<Call>& begun() const { return calls_; }
   bool is_waiting() const { return open_ > 0; }
 
-  void begin(Stub& stub, size_t at, const std::string& cluster_id, Deadline deadline) {
-    Call& call = calls_.emplace_back(at, cluster_id, deadline);
+  // The caller must start the call, with ending_of() as its callback.
+  Call& add(size_t at, const std::string& cluster_id, Deadline deadline) {
     ++open_;
-    stub.async()->DescribeCluster(call.attempt.context(), &call.request, &call.reply,
-                                  [this, &call](const grpc::Status& status) {
-                                    MutexLock lock(mutex_);
-                                    call.status = status;
-                                    ended_.push_back(&call);
-                                    has_ended_.notify_all();
-                                  });
+    return calls_.emplace_back(at, cluster_id, deadline);
+  }
+  std::function<void(grpc::Status)> ending_of(Call& call) {
+    return [this, &call](const grpc::Status& status) {
+      MutexLock lock(mutex_);
+      call.status = status;
+      ended_.push_back(&call);
+      has_ended_.notify_all();
+    };
   }
   // A call that has ended; null if none does in this time.
   const Call* next(milliseconds patience) {
@@ -208,14 +212,16 @@ Result<metadata::ClusterReport> GrpcClusterAdmin::describe() {
   const auto place = [&](size_t turn) { return (first + turn) % brokers_.size(); };
   std::optional<Result<metadata::ClusterReport>> last_view;  // of the first broker without a controller
   Failures failures;
-  OverlappingCalls calls;
+  OverlappingCalls<v1::DescribeClusterRequest, v1::ClusterReport> calls;
   for (;;) {
-    if (calls.begun() < brokers_.size() && deadline.left() > milliseconds(0)) {
-      const size_t at = place(calls.begun());
-      calls.begin(*brokers_[at].stub, at, cluster_id(), deadline.but_within(options_.attempt_timeout));
+    if (calls.begun().size() < brokers_.size() && deadline.left() > milliseconds(0)) {
+      const size_t at = place(calls.begun().size());
+      auto& call = calls.add(at, cluster_id(), deadline.but_within(options_.attempt_timeout));
+      brokers_[at].stub->async()->DescribeCluster(call.attempt.context(), &call.request, &call.reply,
+                                                  calls.ending_of(call));
     }
     if (!calls.is_waiting()) break;
-    const OverlappingCalls::Call* const call = calls.next(kNextBrokerAfter);
+    const auto* const call = calls.next(kNextBrokerAfter);
     if (call == nullptr) continue;
     const std::optional<Failure> failure = call->attempt.failure(call->status, brokers_[call->at].at);
     if (failure && failure->kind != Failure::Kind::refusal) {
@@ -229,61 +235,29 @@ Result<metadata::ClusterReport> GrpcClusterAdmin::describe() {
     }
   }
   if (last_view) return *std::move(last_view);
-  for (size_t turn = calls.begun(); turn < brokers_.size(); ++turn) failures.add(brokers_[place(turn)].at, not_asked());
+  for (size_t turn = calls.begun().size(); turn < brokers_.size(); ++turn)
+    failures.add(brokers_[place(turn)].at, not_asked());
   return failures.error();
 }
-
-// ---- one call to all brokers at once
-
-struct Asked {
-  Asked(const std::string& cluster_id, Deadline deadline) : attempt(cluster_id, deadline) {}
-  Attempt attempt;
-  v1::DescribeBrokerRequest request;
-  v1::BrokerSelf reply;
-  grpc::Status status;
-};
-
-// Blocks until `count` calls have finished.
-class Latch {
- public:
-  explicit Latch(size_t count) : left_(count) {}
-  void arrive() {
-    MutexLock lock(mutex_);
-    if (--left_ == 0) none_.notify_all();
-  }
-  void wait() {
-    MutexLock lock(mutex_);
-    while (left_ > 0) none_.wait(mutex_);
-  }
-
- private:
-  Mutex mutex_;
-  Condition none_;
-  size_t left_ GUARDED_BY(mutex_);
-};
 
 std::vector<Result<rpc::BrokerSelf>> GrpcClusterAdmin::ask_each() {
   const std::string known = cluster_id();
   const Deadline deadline = Deadline::in(std::min(options_.timeout, options_.attempt_timeout));
-  std::vector<std::unique_ptr<Asked>> asked;
-  Latch latch(brokers_.size());
-  for (const Broker& broker : brokers_) {
-    Asked& each = *asked.emplace_back(std::make_unique<Asked>(known, deadline));
-    broker.stub->async()->DescribeBroker(each.attempt.context(), &each.request, &each.reply,
-                                         [&each, &latch](const grpc::Status& status) {
-                                           each.status = status;
-                                           latch.arrive();
-                                         });
-  }
-  latch.wait();
-  std::vector<Result<rpc::BrokerSelf>> answers;
+  OverlappingCalls<v1::DescribeBrokerRequest, v1::BrokerSelf> calls;
   for (size_t i = 0; i < brokers_.size(); ++i) {
-    const io::Endpoint& at = brokers_[i].at;
-    if (const auto failure = asked[i]->attempt.failure(asked[i]->status, at)) {
+    auto& call = calls.add(i, known, deadline);
+    brokers_[i].stub->async()->DescribeBroker(call.attempt.context(), &call.request, &call.reply,
+                                              calls.ending_of(call));
+  }
+  while (calls.is_waiting()) calls.next(kNextBrokerAfter);
+  std::vector<Result<rpc::BrokerSelf>> answers;
+  for (const auto& call : calls.begun()) {
+    const io::Endpoint& at = brokers_[call.at].at;
+    if (const auto failure = call.attempt.failure(call.status, at)) {
       answers.emplace_back(Error{told_as(failure->why.code), at.to_string() + ": " + failure->why.context});
       continue;
     }
-    Result<rpc::BrokerSelf> self = rpc::decode(asked[i]->reply);
+    Result<rpc::BrokerSelf> self = rpc::decode(call.reply);
     if (!self) {
       answers.emplace_back(Error{self.error().code, at.to_string() + ": " + self.error().context});
       continue;
