@@ -1,4 +1,5 @@
-#include "operator/api/listener_rules.h"
+
+// The part of rules.h about spec.listeners.
 
 #include <algorithm>
 #include <array>
@@ -10,6 +11,7 @@
 #include "broker/base/numbers.h"
 #include "broker/base/strings.h"
 #include "broker/base/url.h"
+#include "operator/api/rules.h"
 
 namespace millrace::api {
 

@@ -7,7 +7,6 @@
 
 #include "broker/base/printable.h"
 #include "broker/base/strings.h"
-#include "operator/api/listener_rules.h"
 #include "operator/api/typed.h"
 #include "operator/kube/kinds.h"
 #include "operator/kube/time.h"

@@ -2,10 +2,9 @@ operator_library(connect
   PARTS rest kafka workers connectors run
   SRCS
     rest/client.cc rest/redactor.cc
-    connectors/change.cc connectors/decide.cc connectors/health.cc connectors/placeholders.cc connectors/observed_group.cc
+    connectors/change.cc connectors/decide.cc connectors/placeholders.cc connectors/observed_group.cc
     run/connect_kind.cc run/connector_kind.cc run/groups.cc run/poller.cc run/sender.cc
-    kafka/connector_names.cc kafka/facts.cc kafka/permissions.cc kafka/sink_lags.cc
-    kafka/used_topics.cc
+    kafka/connector_names.cc kafka/facts.cc kafka/permissions.cc kafka/sink_lags.cc kafka/used_topics.cc
     workers/config_files.cc workers/credentials.cc workers/group_names.cc workers/login.cc workers/objects.cc workers/observed.cc
     workers/plugins.cc workers/revisions.cc workers/report.cc workers/rest_keys.cc
     workers/rollout.cc workers/worker_pod.cc workers/workers.cc

@@ -1,5 +1,6 @@
 #include "operator/connect/connectors/observed_group.h"
 
+#include <algorithm>
 #include <nlohmann/json.hpp>
 #include <utility>
 
@@ -46,6 +47,17 @@ ConnectorUse Declared::use(const ObservedGroup& observed) const {
           .is_sink = plugin != nullptr && plugin->type == "sink",
           .config = resource.whole_config(),
           .deletes_offsets = resource.deletion_policy == "DeleteWithOffsets"};
+}
+
+void discard_outdated_states(const Group& group, const KafkaFacts& kafka, Connectors& connectors) {
+  for (auto& [name, connector] : connectors) {
+    for (Instance& task : connector.tasks) {
+      const auto worker = std::ranges::find(group.workers, task.worker_id, &Worker::id);
+      const auto written = kafka.task_times.find(name + "-" + std::to_string(task.id));
+      if (worker == group.workers.end() || written == kafka.task_times.end() || task.state == "UNASSIGNED") continue;
+      if (written->second < worker->started_ms) task = {task.id, "UNKNOWN", task.worker_id};
+    }
+  }
 }
 
 }  // namespace millrace::kafka_connect

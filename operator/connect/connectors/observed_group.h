@@ -46,4 +46,7 @@ struct Declared {
   ConnectorUse use(const ObservedGroup& observed) const;
 };
 
+// A worker keeps its ID when it restarts. This makes the states UNKNOWN that its previous process has written.
+void discard_outdated_states(const Group& group, const KafkaFacts& kafka, Connectors& connectors);
+
 }  // namespace millrace::kafka_connect

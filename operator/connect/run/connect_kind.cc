@@ -6,7 +6,6 @@
 
 #include "broker/base/numbers.h"
 #include "operator/connect/connectors/decide.h"
-#include "operator/connect/connectors/health.h"
 #include "operator/connect/kafka/permissions.h"
 #include "operator/connect/names.h"
 #include "operator/connect/run/kinds.h"

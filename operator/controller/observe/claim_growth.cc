@@ -1,4 +1,5 @@
-#include "operator/controller/observe/claim_growth.h"
+
+// Finds out why the growth of a volume waits.
 
 #include <algorithm>
 #include <optional>

@@ -1,8 +1,9 @@
-#include "operator/controller/observe/claim_growth.h"
 
 #include <nlohmann/json.hpp>
 
 #include <gtest/gtest.h>
+
+#include "operator/controller/observe/observe.h"
 
 namespace millrace::controller {
 namespace {

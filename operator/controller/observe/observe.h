@@ -30,6 +30,14 @@ const kube::Object* claim_of(const std::vector<kube::Object>& claims, const plan
 void explain_by_events(kube::Client& kube, const std::vector<kube::Object>& claims, const api::KafkaCluster& cluster,
                        plan::ClusterObserved& observed);
 
+// Fills `waits`, `waits_since_ms` and `trouble` from the status of a PersistentVolumeClaim. The storage driver's
+// resizer and the kubelet write it: conditions, and allocatedResourceStatuses since Kubernetes 1.32. The other facts
+// must be there already.
+void look_at_growth(const kube::Object& claim, plan::ClaimFacts& facts);
+// The resizers of older drivers write only events about their failures. Reads them for volumes that grow, if the status
+// gives no reason why they take long.
+void explain_growth(kube::Client& kube, const std::string& name_space, std::vector<plan::ClaimFacts>& claims);
+
 // Finds the pods that wait for a node that is gone with their volumes. Reads nothing while all pods have nodes, or if
 // the specification does not ask to replace lost volumes.
 Status find_lost_nodes(kube::Client& kube, const std::vector<kube::Object>& claims, const api::KafkaCluster& cluster,

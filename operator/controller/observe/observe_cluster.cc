@@ -6,7 +6,6 @@
 
 #include "broker/base/numbers.h"
 #include "broker/base/strings.h"
-#include "operator/controller/observe/claim_growth.h"
 #include "operator/controller/observe/observe.h"
 #include "operator/desired/keys.h"
 #include "operator/desired/made.h"

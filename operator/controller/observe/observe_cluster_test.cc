@@ -1,5 +1,5 @@
 #include "operator/controller/kinds/reconciler_test_support.h"
-#include "operator/controller/observe/claim_growth.h"
+#include "operator/controller/observe/observe.h"
 #include "operator/kube/time.h"
 
 namespace millrace::controller {

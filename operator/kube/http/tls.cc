@@ -1,11 +1,9 @@
 #include "operator/kube/http/tls.h"
 
 #include <ctime>
-#include <utility>
 #include <vector>
 
 #include <openssl/err.h>
-#include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
 #include "operator/kube/http/certificates.h"
@@ -29,12 +27,9 @@ Result<millrace::http::TlsContext> new_context(bool is_verified) {
   return context;
 }
 
-// OpenSSL would ask for the password of an encrypted key on the terminal.
-int no_password(char* /*buffer*/, int /*size*/, int /*is_written*/, void* /*data*/) { return -1; }
-
 Status present_certificate(SSL_CTX& context, const Identity& identity, const std::string& whose) {
   const std::vector<Certificate> chain = certificates_in(identity.certificate_pem);  // its issuers follow it
-  const Key key(PEM_read_bio_PrivateKey(tls::reader_of(identity.key_pem).get(), nullptr, &no_password, nullptr));
+  const Key key = tls::key_in(identity.key_pem);
   if (chain.empty() || !key) {
     return bad_tls_setting("the client certificate or its key cannot be read: " + last_tls_error(), whose);
   }
