@@ -4,7 +4,6 @@
 #include "operator/kube/time.h"
 #include "operator/local/object_rules.h"
 #include "operator/local/store.h"
-#include "operator/local/store_subscription.h"
 
 namespace millrace::local {
 
@@ -19,19 +18,12 @@ Error named(const ObjectKey& key, const Error& error) { return {error.code, key.
 
 // True if the object has owners, and none of them exists any more.
 bool is_garbage(const Object& object, const std::set<std::string>& uids) {
-  if (object.is_deleting() || !object.has({"metadata", "ownerReferences"})) return false;
-  const Json& owners = object.json()["metadata"]["ownerReferences"];
-  if (!owners.is_array() || owners.empty()) return false;
+  const Json& owners = object.at({"metadata", "ownerReferences"});
+  if (object.is_deleting() || !owners.is_array() || owners.empty()) return false;
   for (const Json& owner : owners) {
     if (owner.is_object() && uids.contains(owner.value("uid", ""))) return false;
   }
   return true;
-}
-
-bool is_owned_by(const Object& object, const std::string& uid) {
-  if (!object.has({"metadata", "ownerReferences"})) return false;
-  const Json& owners = object.json()["metadata"]["ownerReferences"];
-  return std::any_of(owners.begin(), owners.end(), [&](const Json& owner) { return owner.value("uid", "") == uid; });
 }
 
 }  // namespace
@@ -159,7 +151,8 @@ Result<Object> Store::apply(const Object& given, std::string_view manager) {
   return replace_locked(before, merged(before, as_applied(object), manager), std::move(applied));
 }
 
-Status Store::remove_unchanged(const ObjectKey& given, std::string_view uid, std::string_view version) {
+Status Store::remove_with(const ObjectKey& given, const kube::Removal& how) {
+  if (how.keeps_owned) TRY(release_owned(given));
   ObjectKey key = given;
   if (key.name_space.empty()) key.name_space = kDefaultNamespace;
   const MutexLock lock(mutex_);
@@ -167,36 +160,29 @@ Status Store::remove_unchanged(const ObjectKey& given, std::string_view uid, std
   const auto found = objects_.find(key);
   if (found == objects_.end()) return Error{Errc::not_found, key.to_string()};
   const Object& present = found->second.object;
-  const bool is_other = !uid.empty() && present.uid() != uid;
-  const bool is_changed = !version.empty() && present.resource_version() != version;
+  const bool is_other = !how.uid.empty() && present.uid() != how.uid;
+  const bool is_changed = !how.version.empty() && present.resource_version() != how.version;
   if (is_other || is_changed) return Error{Errc::conflict, key.to_string()};
-  return end(key);
-}
-
-Status Store::kill(const ObjectKey& pod, std::string_view uid) {
-  TRY(remove(pod, uid));
-  const MutexLock lock(mutex_);
-  TRY_ASSIGN(const auto changing, begin_change());
-  const auto found = objects_.find(pod);
-  if (found == objects_.end() || !found->second.object.is_deleting()) return ok();
-  Json marked = found->second.object.json();
+  TRY(end(key));
+  if (!how.is_urgent || !objects_.contains(key)) return ok();
+  Json marked = objects_.at(key).object.json();
   marked["metadata"]["deletionGracePeriodSeconds"] = 1;
-  TRY(put({.object = Object(std::move(marked)), .applied = found->second.applied}, Change::modified));
+  TRY(put({.object = Object(std::move(marked)), .applied = objects_.at(key).applied}, Change::modified));
   return ok();
 }
 
-Status Store::remove_alone(const ObjectKey& key, std::string_view uid) {
+Status Store::release_owned(const ObjectKey& key) {
   TRY_ASSIGN(const Object owner, get(key));
   for (const kube::Kind& kind : kube::all_kinds()) {
     TRY_ASSIGN(const std::vector<Object> objects, list(kind.name, owner.name_space(), {}));
     for (const Object& one : objects) {
-      if (!is_owned_by(one, owner.uid())) continue;
+      if (!one.is_owned_by(owner.uid())) continue;
       Json freed = one.json();
       freed["metadata"].erase("ownerReferences");
       TRY(update(Object(std::move(freed))));
     }
   }
-  return remove(key, uid);
+  return ok();
 }
 
 Status Store::end(const ObjectKey& key) {

@@ -1,8 +1,5 @@
 #include "operator/connect/workers/report.h"
 
-#include <algorithm>
-#include <nlohmann/json.hpp>
-
 #include "broker/base/strings.h"
 #include "operator/connect/workers/config_files.h"
 #include "operator/connect/workers/group_names.h"
@@ -75,12 +72,11 @@ plan::Condition readiness_of_workers(const Group& group, const Responses& respon
                                      (unready ? "; " + unready->message : wait));
   }
   if (unready) return *unready;
-  if (observed.replicas == 0)
-    return {"Ready", ConditionStatus::yes, "ScaledToZero", "spec.replicas is 0, so no connector runs"};
+  if (observed.replicas == 0) return plan::ready("ScaledToZero", "spec.replicas is 0, so no connector runs");
   if (!responses.connectors)
     return waiting("WorkersUnreachable",
                    "the workers' REST API does not answer: " + responses.connectors.error().context);
-  return {"Ready", ConditionStatus::yes, "Ready", ""};
+  return plan::ready("Ready");
 }
 
 plan::Condition progress_of_workers(const plan::Condition& ready, const WorkersOutcome& outcome) {
@@ -97,9 +93,7 @@ plan::Condition progress_of_workers(const plan::Condition& ready, const WorkersO
 
 // Adds an Event unless the condition of this type already has the message.
 void tell_once(const kube::Object& connect, std::string_view type, const plan::Note& note, plan::Plan& plan) {
-  const kube::Json* const before = connect.condition(type);
-  if (before == nullptr || before->value("message", "").find(note.message) == std::string::npos)
-    plan.notes.push_back(note);
+  if (connect.condition_text(type, "message").find(note.message) == std::string::npos) plan.notes.push_back(note);
 }
 
 void warn_of_pods(const kube::Object& connect, const WorkersState& observed, plan::Plan& plan) {

@@ -6,14 +6,12 @@
 #include <set>
 #include <utility>
 
-#include "broker/base/strings.h"
 #include "operator/connect/kafka/permissions.h"
 #include "operator/connect/workers/config_files.h"
 #include "operator/connect/workers/credentials.h"
 #include "operator/connect/workers/group_names.h"
 #include "operator/connect/workers/objects.h"
 #include "operator/connect/workers/plugins.h"
-#include "operator/connect/workers/pod_template.h"
 #include "operator/connect/workers/report.h"
 #include "operator/connect/workers/rollout.h"
 #include "operator/controller/execute/secrets.h"
@@ -29,9 +27,8 @@ namespace {
 
 // When the cluster began to serve clients; none if it does not.
 std::optional<Timestamp> available_since(const Group& group) {
-  const kube::Json* const available = group.cluster ? group.cluster->object.condition(plan::kAvailable) : nullptr;
-  if (available == nullptr || available->value("status", "") != "True") return std::nullopt;
-  return kube::time_of(available->value("lastTransitionTime", "")).value_or(0);
+  if (!group.cluster || group.cluster->object.condition_text(plan::kAvailable, "status") != "True") return std::nullopt;
+  return kube::time_of(group.cluster->object.condition_text(plan::kAvailable, "lastTransitionTime")).value_or(0);
 }
 
 void take_up_spec(const api::KafkaConnect& connect, Timestamp now_ms, WorkersRecord& record) {
@@ -158,8 +155,8 @@ class Workers::Planner {
     for (const kube::Object& pod : seen_.pods) {
       if (pod.number_at({"metadata", "deletionGracePeriodSeconds"}) == 1) continue;
       steps_.emplace_back(plan::Call{"kill pod " + pod.name(), [pod](const plan::Clients& clients, kube::Object&) {
-                                       Status killed = clients.kube.kill(pod.key(), pod.uid());
-                                       return !killed && killed.error().code == Errc::not_found ? ok() : killed;
+                                       return kube::unless_gone(
+                                           clients.kube.remove_with(pod.key(), {.uid = pod.uid(), .is_urgent = true}));
                                      }});
       is_final_ = true;
     }
@@ -275,8 +272,7 @@ class Workers::Planner {
     size_t bytes = 0;
     for (const auto& [key, content] : stored ? desired::data_of(*stored) : desired::SecretData()) {
       const std::string hash = key.substr(0, key.find('.'));
-      const auto mounts = [&](const WorkerPod& pod) { return pod.template_hash == hash; };
-      if (hash != of_set && std::none_of(observed_.pods.begin(), observed_.pods.end(), mounts)) continue;
+      if (hash != of_set && std::ranges::count(observed_.pods, hash, &WorkerPod::template_hash) == 0) continue;
       bytes += content.size();
       if (bytes <= kOlderBytesMax) data.emplace(key, content);
     }
@@ -312,8 +308,7 @@ class Workers::Planner {
     // Kubernetes would create the pod from the previous template.
     if (!observed_.is_local && set.number_at({"status", "observedGeneration"}) < set.generation()) return;
     // An eviction keeps a restart from coinciding with a drain. While a worker is down, the budget would refuse it.
-    const bool evicts = observed_.has_all_pods() && std::all_of(observed_.pods.begin(), observed_.pods.end(),
-                                                                [](const WorkerPod& pod) { return pod.serves(); });
+    const bool evicts = observed_.has_all_pods() && std::ranges::all_of(observed_.pods, &WorkerPod::serves);
     for (const WorkerPod* const pod : outcome_.restarts.now) {
       if (pod->is_ready && !responses_.kafka.topic_problem.empty()) continue;  // It would not start again.
       const kube::ObjectKey key{"Pod", connect_.name_space, pod->name};
@@ -324,9 +319,8 @@ class Workers::Planner {
         continue;
       }
       steps_.emplace_back(plan::Call{what, [key, evicts, uid = pod->uid](const plan::Clients& clients, kube::Object&) {
-                                       Status ended =
-                                           evicts ? clients.kube.evict(key, uid) : clients.kube.remove(key, uid);
-                                       return !ended && ended.error().code == Errc::not_found ? ok() : ended;
+                                       return kube::unless_gone(evicts ? clients.kube.evict(key, uid)
+                                                                       : clients.kube.remove(key, uid));
                                      }});
       const char* const why = pod->credentials == credentials
                                   ? " restarts with a new pod template"
@@ -379,7 +373,7 @@ Result<Group> Workers::observe(const controller::Pass& pass, const api::KafkaCon
   Group group;
   group.connect = specified_ = connect;
   if (const auto map = seen_.find("ConfigMap")) last_record_ = map->text_at({"data", kWorkersRecordKey});
-  TRY_ASSIGN(seen_, observe_workers(pass, settings_, last_record_, group));
+  TRY_ASSIGN(seen_, read_objects(pass, group));
   TRY(read_keys(connect, pass.now_ms));
   group.tls = tls_;
   group.principal = seen_.login.principal;
@@ -398,7 +392,5 @@ Result<WorkersReport> Workers::plan(const controller::Context& context, Group& g
                                     const Responses& responses) const {
   return Planner(*this, context, group, responses).run();
 }
-
-std::string Workers::hash_of(const desired::SecretData& secret) const { return hash_of_secret(keys_, secret); }
 
 }  // namespace millrace::kafka_connect

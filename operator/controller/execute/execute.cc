@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "broker/base/strings.h"
 #include "broker/base/uuid.h"
 #include "operator/controller/execute/budgets.h"
 #include "operator/controller/logger.h"
@@ -24,6 +25,12 @@ Status unless_so(Status status, Errc so_already) {
   return !status && status.error().code == so_already ? ok() : std::move(status);
 }
 
+std::vector<admin::ConfigChange> config_changes(const auto& by_key) {
+  std::vector<admin::ConfigChange> changes;
+  for (const auto& [key, value] : by_key) changes.push_back({key, value});
+  return changes;
+}
+
 class Executor {
  public:
   Executor(const plan::Clients& clients, kube::Object& object) : clients_(clients), object_(object) {}
@@ -39,14 +46,14 @@ class Executor {
     return ok();
   }
   Status operator()(const plan::DeleteObject& step) {
-    return unless_so(clients_.kube.remove(step.key, step.uid), Errc::not_found);
+    return kube::unless_gone(clients_.kube.remove(step.key, step.uid));
   }
   Status operator()(const plan::RestartPod& step) {
     TRY(check_claim(step));
     const kube::ObjectKey pod{"Pod", object_.name_space(), step.name};
     const bool is_bound = step.is_ready && !(step.passes_own_budget && has_only_own_budget(pod));
-    if (!is_bound) return unless_so(clients_.kube.remove(pod, step.uid), Errc::not_found);
-    Status evicted = unless_so(clients_.kube.evict(pod, step.uid), Errc::not_found);
+    if (!is_bound) return kube::unless_gone(clients_.kube.remove(pod, step.uid));
+    Status evicted = kube::unless_gone(clients_.kube.evict(pod, step.uid));
     // The API server refuses with `overloaded` for one disruption budget, and with `io` for several.
     const bool is_refused = !evicted && (evicted.error().code == Errc::overloaded || evicted.error().code == Errc::io);
     if (!is_refused) return evicted;
@@ -56,8 +63,7 @@ class Executor {
     if (is_held(pod)) TRY((*this)(plan::ReleasePod{step.name, step.uid}));
     const Result<std::vector<kube::Object>> budgets = budgets_of(clients_.kube, pod);
     if (!budgets || budgets->size() < 2) return evicted;
-    std::string names;
-    for (const kube::Object& budget : *budgets) names += (names.empty() ? "" : ", ") + budget.name();
+    const std::string names = join(*budgets, ", ", [](const kube::Object& budget) { return budget.name(); });
     return Error{Errc::overloaded, "pod " + step.name + " is selected by several PodDisruptionBudgets, so Kubernetes " +
                                        "refuses to evict it, also when its node is drained: " + names +
                                        ". Delete those that the operator did not create"};
@@ -74,10 +80,8 @@ class Executor {
     return ok();
   }
   Status operator()(const plan::AlterBrokerConfig& step) {
-    std::vector<admin::ConfigChange> changes;
-    for (const auto& [key, value] : step.changes) changes.push_back({key, value});
     return kafka().alter_config({admin::ConfigResource::Type::broker, step.broker ? std::to_string(*step.broker) : ""},
-                                changes);
+                                config_changes(step.changes));
   }
   Status operator()(const plan::ReturnLeaderships& step) {
     return unless_so(kafka().elect_preferred(BrokerId(step.broker)), Errc::unsupported_version);
@@ -92,10 +96,7 @@ class Executor {
     TRY_ASSIGN(const Uuid directory, Uuid::parse(step.directory));
     return unless_so(kafka().remove_voter(BrokerId(step.broker), directory), Errc::voter_not_found);
   }
-  Status operator()(const plan::RemoveBroker& step) {
-    TRY(clients_.kube.apply(step.set, kube::kFieldManager));
-    return ok();
-  }
+  Status operator()(const plan::RemoveBroker& step) { return apply(step.set, kube::kFieldManager); }
   Status operator()(const plan::UnregisterBroker& step) {
     return unless_so(brokers().unregister(BrokerId(step.broker)), Errc::broker_not_registered);
   }
@@ -115,46 +116,39 @@ class Executor {
   Status operator()(const plan::NoteRestart& step) {
     kube::Json metadata = metadata_of(step.claim, step.uid);
     metadata["annotations"] = {{std::string(step.annotation), step.value}};
-    TRY(clients_.kube.apply(object_with("PersistentVolumeClaim", std::move(metadata)), "millrace-operator-restarts"));
-    return ok();
+    return apply(object_with("PersistentVolumeClaim", std::move(metadata)), "millrace-operator-restarts");
   }
   Status operator()(const plan::HoldPod& step) {
     kube::Json metadata = metadata_of(step.name, step.uid);
     metadata["finalizers"] = kube::Json::array({std::string(desired::kHeld)});
-    TRY(clients_.kube.apply(object_with("Pod", std::move(metadata)), kHolder));
-    return ok();
+    return apply(object_with("Pod", std::move(metadata)), kHolder);
   }
   Status operator()(const plan::ReleasePod& step) {
-    TRY(clients_.kube.apply(object_with("Pod", metadata_of(step.name, step.uid)), kHolder));
-    return ok();
+    return apply(object_with("Pod", metadata_of(step.name, step.uid)), kHolder);
   }
   Status operator()(const plan::ReplaceSet& step) {
-    TRY(unless_so(clients_.kube.remove_alone(step.set.key(), step.uid), Errc::not_found));
+    TRY(kube::unless_gone(clients_.kube.remove_with(step.set.key(), {.uid = step.uid, .keeps_owned = true})));
     if (clients_.kube.get(step.set.key())) {
       return Error{Errc::conflict, step.set.key().to_string() + " has not released its pods yet"};
     }
-    TRY(clients_.kube.apply(step.set, kube::kFieldManager));
-    return ok();
+    return apply(step.set, kube::kFieldManager);
   }
   // Uses a field manager of its own. Otherwise it would remove the fields that GrowClaim applied.
-  Status operator()(const plan::MarkClaim& step) {
-    TRY(clients_.kube.apply(step.claim, "millrace-operator-claims"));
-    return ok();
-  }
+  Status operator()(const plan::MarkClaim& step) { return apply(step.claim, "millrace-operator-claims"); }
   Status operator()(const plan::DeleteClaim& step) {
     const kube::ObjectKey claim{"PersistentVolumeClaim", object_.name_space(), step.name};
-    return unless_so(clients_.kube.remove_unchanged(claim, step.uid, step.version), Errc::not_found);
+    return kube::unless_gone(clients_.kube.remove_with(claim, {.uid = step.uid, .version = step.version}));
   }
   Status operator()(const plan::ReplaceVolume& step) {
     TRY_ASSIGN(const kube::Object pod, clients_.kube.get({"Pod", object_.name_space(), step.pod}));
     const bool is_waiting = pod.uid() == step.pod_uid && pod.text_at({"spec", "nodeName"}).empty();
     if (!is_waiting) return Error{Errc::conflict, "pod " + step.pod + " has found a node"};
     const kube::ObjectKey claim{"PersistentVolumeClaim", object_.name_space(), step.claim};
-    TRY(unless_so(clients_.kube.remove(claim, step.claim_uid), Errc::not_found));
+    TRY(kube::unless_gone(clients_.kube.remove(claim, step.claim_uid)));
     // The node may have returned in between. The kubelet starts no pod whose claim is being deleted.
     const Result<kube::Object> now = clients_.kube.get(pod.key());
     if (!now || now->uid() != step.pod_uid || now->text_at({"spec", "nodeName"}).empty()) return ok();
-    return unless_so(clients_.kube.remove(pod.key(), step.pod_uid), Errc::not_found);
+    return kube::unless_gone(clients_.kube.remove(pod.key(), step.pod_uid));
   }
   Status operator()(const plan::ScaleCluster& step) { return clients_.kube.scale(object_, step.replicas); }
   Status operator()(const plan::Call& step) { return step.make(clients_, object_); }
@@ -172,9 +166,7 @@ class Executor {
     return kafka().reassign(step.name, placement);
   }
   Status operator()(const plan::AlterTopicConfig& step) {
-    std::vector<admin::ConfigChange> changes;
-    for (const auto& [key, value] : step.changes) changes.push_back({key, value});
-    return kafka().alter_config(admin::topic_resource(step.name), changes);
+    return kafka().alter_config(admin::topic_resource(step.name), config_changes(step.changes));
   }
   Status operator()(const plan::SetTopicOwner& step) { return kafka().set_owner(step.name, step.name_space); }
   Status operator()(const plan::DeleteTopic& step) {
@@ -191,6 +183,10 @@ class Executor {
   }
 
  private:
+  Status apply(const kube::Object& object, std::string_view manager) {
+    TRY(clients_.kube.apply(object, manager));
+    return ok();
+  }
   // The uid excludes a later object of this name.
   kube::Json metadata_of(const std::string& name, const std::string& uid) const {
     return {{"name", name}, {"namespace", object_.name_space()}, {"uid", uid}};
@@ -205,27 +201,19 @@ class Executor {
     // The operator has the right to list claims, but not to get one.
     TRY_ASSIGN(const std::vector<kube::Object> claims,
                clients_.kube.list("PersistentVolumeClaim", object_.name_space(), {}));
-    const bool is_going = std::any_of(claims.begin(), claims.end(), [&](const kube::Object& claim) {
-      return claim.name() == name && claim.is_deleting();
-    });
-    return is_going ? Status(Error{Errc::conflict, "claim " + name + " is being deleted"}) : ok();
+    const auto claim = std::ranges::find(claims, name, &kube::Object::name);
+    if (claim == claims.end() || !claim->is_deleting()) return ok();
+    return Error{Errc::conflict, "claim " + name + " is being deleted"};
   }
   // The cluster's own budget lets drains take one broker at a time. The controller allows the restarts of a group.
   bool has_only_own_budget(const kube::ObjectKey& pod) {
     const Result<std::vector<kube::Object>> budgets = budgets_of(clients_.kube, pod);
-    return budgets &&
-           std::all_of(budgets->begin(), budgets->end(), [&](const kube::Object& budget) { return is_owned(budget); });
+    return budgets && std::ranges::all_of(*budgets, [&](const auto& one) { return one.is_owned_by(object_.uid()); });
   }
   // A pod that stays must not be held: any later end of it would wait for the operator.
   bool is_held(const kube::ObjectKey& pod) {
     const Result<kube::Object> now = clients_.kube.get(pod);
-    const kube::Json finalizers = now ? now->json()["metadata"].value("finalizers", kube::Json::array()) : kube::Json();
-    return std::find(finalizers.begin(), finalizers.end(), desired::kHeld) != finalizers.end();
-  }
-  bool is_owned(const kube::Object& one) const {
-    const kube::Json owners = one.json()["metadata"].value("ownerReferences", kube::Json::array());
-    return std::any_of(owners.begin(), owners.end(),
-                       [&](const kube::Json& owner) { return owner.value("uid", "") == object_.uid(); });
+    return now && now->has_finalizer(desired::kHeld);
   }
   admin::Client& kafka() {
     ENSURE(clients_.kafka != nullptr);

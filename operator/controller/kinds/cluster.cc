@@ -5,13 +5,13 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "broker/base/strings.h"
 #include "operator/controller/engine/driver.h"
 #include "operator/controller/execute/events.h"
 #include "operator/controller/execute/spec_errors.h"
 #include "operator/controller/execute/status.h"
 #include "operator/controller/kinds/cluster_keys.h"
 #include "operator/controller/kinds/console_pass.h"
-#include "operator/controller/kinds/health_checks.h"
 #include "operator/controller/kinds/kinds.h"
 #include "operator/controller/kinds/node_networks.h"
 #include "operator/controller/logger.h"
@@ -94,7 +94,7 @@ void report_failure(const Error& error, Planned& planned) {
   plan::Condition& ready = plan.conditions.front();
   if (is_spec_error(error.code) && (ready.status == plan::ConditionStatus::yes || planned.observed.pods.empty()))
     ready = plan::stalled("InvalidSpec", error.context);
-  const Json blocked = object.json().value("/status/rollout/blockedBy"_json_pointer, Json::array());
+  const Json& blocked = object.at({"status", "rollout", "blockedBy"});
   const bool is_told = std::ranges::any_of(blocked, [&](const Json& one) { return one.value("message", "") == words; });
   if (error.code == Errc::permission_denied && !is_told) plan.notes.push_back({true, "StepRefused", words});
   plan.error = error;
@@ -172,8 +172,7 @@ class ClusterPass {
     if (!plan.steps.empty()) {
       if (observed.kafka.is_reachable) {
         TRY_ASSIGN(pass_.kafka, client_of(services_.clients, *cluster, observed.pods));
-        TRY_ASSIGN(pass_.brokers,
-                   brokers_of(services_.clients, *cluster, observed.pods, plan::cluster_id_of(*cluster, observed)));
+        TRY_ASSIGN(pass_.brokers, brokers_of(services_.clients, *cluster, observed));
       }
       memory_.pause.reset();
       return memory_.running.emplace(std::move(planned)).plan;
@@ -214,9 +213,7 @@ class ClusterPass {
   }
 
   Result<Plan> after_steps(Planned planned) {
-    std::string steps;
-    for (const plan::Step& step : planned.plan.steps)
-      steps.append(steps.empty() ? "" : ", ").append(plan::to_string(step));
+    const std::string steps = join(planned.plan.steps, ", ", [](const auto& step) { return plan::to_string(step); });
     planned.plan.steps.clear();
     planned.plan.notes.clear();
     const std::string versioned = steps + std::to_string(pass_.object.generation());
@@ -318,8 +315,7 @@ class ClusterPass {
         warn({true, "RestoredUsersNotAdmitted",
               "restored users such as " + users.front().name +
                   " belong to namespaces that spec.userNamespaces does not list, and will be removed when the restore "
-                  "is "
-                  "completed. To keep them, create their KafkaUsers in the cluster's namespace, or list their "
+                  "is completed. To keep them, create their KafkaUsers in the cluster's namespace, or list their "
                   "namespaces"});
         return false;
       }

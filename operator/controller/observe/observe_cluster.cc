@@ -5,8 +5,7 @@
 #include <utility>
 
 #include "broker/base/numbers.h"
-#include "operator/controller/observe/claim_growth.h"
-#include "operator/controller/observe/claims.h"
+#include "broker/base/strings.h"
 #include "operator/controller/observe/observe.h"
 #include "operator/desired/keys.h"
 #include "operator/desired/made.h"
@@ -32,23 +31,15 @@ constexpr std::string_view kLocalPid = "millrace.dev/local-pid";
 
 int64_t number_of(const std::string& text) { return leading_number<int64_t>(text).value_or(0); }
 
-bool is_ready(const kube::Object& pod) {
-  const Json* const condition = pod.condition("Ready");
-  return condition != nullptr && condition->value("status", "") == "True";
-}
-
 std::string last_line(std::string_view text) {
-  const size_t end = text.find_last_not_of(" \n\r\t");
-  if (end == std::string_view::npos) return "";
-  text = text.substr(0, end + 1);
+  text = trim_end(text, " \n\r\t");
   return std::string(text.substr(text.rfind('\n') + 1));  // without a newline: all of it, as npos + 1 is 0
 }
 
 // Empty if the container is not in the state `waiting`.
 std::string why_waiting(const Json& state) {
-  if (!state.contains("waiting")) return "";
-  const std::string reason = state["waiting"].value("reason", "");
-  const std::string message = state["waiting"].value("message", "");
+  const std::string reason = kube::text_at(state, {"waiting", "reason"});
+  const std::string message = kube::text_at(state, {"waiting", "message"});
   return message.empty() ? reason : reason.empty() ? message : reason + ": " + message;
 }
 
@@ -66,16 +57,16 @@ std::string exit_words(int code) {
 
 // Empty if the container has none.
 std::string memory_limit_of(const kube::Object& pod, const std::string& container) {
-  for (const Json& one : pod.json().value("/spec/containers"_json_pointer, Json::array())) {
-    if (one.value("name", "") == container) return kube::Object(one).text_at({"resources", "limits", "memory"});
+  for (const Json& one : pod.at({"spec", "containers"})) {
+    if (one.value("name", "") == container) return kube::text_at(one, {"resources", "limits", "memory"});
   }
   return "";
 }
 
 // `which` is "state" or "lastState" of the container's status.
 std::string why_ended(const kube::Object& pod, const Json& container, const char* which) {
-  if (!container.contains(which) || !container[which].contains("terminated")) return "";
-  const Json& end = container[which]["terminated"];
+  const Json& end = kube::value_at(container, {which, "terminated"});
+  if (end.is_null()) return "";
   std::string how = end.value("reason", "");
   if (how == "OOMKilled") {  // The log says nothing about that.
     const std::string limit = memory_limit_of(pod, container.value("name", ""));
@@ -89,14 +80,15 @@ std::string why_ended(const kube::Object& pod, const Json& container, const char
   return how + (signal != 0 || code > kBySignal ? "; last log line: " : ": ") + last_words;
 }
 
+bool lacks_node(const kube::Object& pod) { return pod.condition_text("PodScheduled", "status") == "False"; }
+
 std::string trouble_of(const kube::Object& pod) {
-  if (!pod.has({"status", "containerStatuses"}) || pod.json()["status"]["containerStatuses"].empty()) {
-    const Json* const scheduled = pod.condition("PodScheduled");
-    const bool is_waiting = scheduled != nullptr && scheduled->value("status", "") == "False";
-    return is_waiting ? "no node can run the pod: " + scheduled->value("message", "")
-                      : pod.text_at({"status", "message"});
+  const Json& containers = pod.at({"status", "containerStatuses"});
+  if (containers.empty()) {
+    return lacks_node(pod) ? "no node can run the pod: " + pod.condition_text("PodScheduled", "message")
+                           : pod.text_at({"status", "message"});
   }
-  const Json& container = pod.json()["status"]["containerStatuses"][0];
+  const Json& container = containers[0];
   const Json now = container.value("state", Json::object());
   // CrashLoopBackOff only says that the container waits for its next start. Its last end gives the reason.
   std::string waiting = why_waiting(now);
@@ -107,10 +99,11 @@ std::string trouble_of(const kube::Object& pod) {
 
 // The broker's container, which need not be the first: Kubernetes sorts them by name. Empty if there is none yet.
 kube::Object broker_container(const kube::Object& pod) {
-  const Json all = pod.json().value("/status/containerStatuses"_json_pointer, Json::array());
-  const auto named = std::find_if(all.begin(), all.end(),
-                                  [](const Json& one) { return one.value("name", "") == desired::kContainer; });
-  return all.empty() ? kube::Object() : kube::Object(named == all.end() ? all[0] : *named);
+  const Json& all = pod.at({"status", "containerStatuses"});
+  for (const Json& one : all) {
+    if (one.value("name", "") == desired::kContainer) return kube::Object(one);
+  }
+  return all.empty() ? kube::Object() : kube::Object(all[0]);
 }
 
 std::optional<plan::Crash> crash_of(const kube::Object& pod, const kube::Object& container) {
@@ -139,19 +132,17 @@ std::optional<plan::Crash> crash_of(const kube::Object& pod, const kube::Object&
 // The pod of a node that has gone silent is not ready either, but its containers keep their last state.
 bool has_unready_sidecar(const kube::Object& pod) {
   for (const char* const list : {"containerStatuses", "initContainerStatuses"}) {
-    if (!pod.has({"status", list})) continue;
-    const Json& all = pod.json()["status"][list];
+    const Json& all = pod.at({"status", list});
     if (std::any_of(all.begin(), all.end(), [](const Json& one) { return !one.value("ready", true); })) return true;
   }
   return false;
 }
 
 plan::Obstacle obstacle_of(const kube::Object& pod, const kube::Object& container) {
-  if (is_ready(pod) || pod.is_deleting()) return plan::Obstacle::none;
+  if (pod.is_ready() || pod.is_deleting()) return plan::Obstacle::none;
   if (container.json().value("ready", false))
     return has_unready_sidecar(pod) ? plan::Obstacle::not_ready : plan::Obstacle::none;
-  const Json* const scheduled = pod.condition("PodScheduled");
-  if (scheduled != nullptr && scheduled->value("status", "") == "False") return plan::Obstacle::no_node;
+  if (lacks_node(pod)) return plan::Obstacle::no_node;
   if (container.has({"state", "running"})) return plan::Obstacle::not_ready;
   const std::string reason = container.text_at({"state", "waiting", "reason"});
   if (reason.find("Image") != std::string::npos || reason.ends_with("Error")) return plan::Obstacle::refused;
@@ -164,17 +155,11 @@ void add_health(const kube::Object& pod, plan::PodFacts& facts) {
   facts.restarts = container.number_at({"restartCount"});
   facts.crash = crash_of(pod, container);
   facts.obstacle = obstacle_of(pod, container);
-  const Json* const ready = pod.condition("Ready");
-  const std::string changed = ready == nullptr ? "" : kube::Object(*ready).text_at({"lastTransitionTime"});
+  const std::string changed = pod.condition_text("Ready", "lastTransitionTime");
   if (!facts.is_ready) facts.unready_ms = kube::time_of(changed.empty() ? facts.created : changed).value_or(-1);
   for (const std::string& time : {facts.created, changed, container.text_at({"state", "running", "startedAt"})}) {
     facts.since_ms = std::max<int64_t>(facts.since_ms, kube::time_of(time).value_or(-1));
   }
-}
-
-bool asks_for_nodes(const api::KafkaCluster& cluster) {
-  return cluster.rack || std::any_of(cluster.listeners.begin(), cluster.listeners.end(),
-                                     [](const auto& listener) { return !listener.advertised.node_address.empty(); });
 }
 
 // Adds the rack and the addresses of each pod's node. If a node cannot be read, they stay empty, and the plan reports
@@ -185,7 +170,7 @@ void add_nodes(kube::Client& kube, const api::KafkaCluster& cluster, std::vector
     const Result<kube::Object> node = kube.get({"Node", "", pod.node});
     if (!node) continue;
     if (cluster.rack) pod.rack = node->label(cluster.rack->topology_key);
-    for (const Json& one : node->json().value("/status/addresses"_json_pointer, Json::array())) {
+    for (const Json& one : node->at({"status", "addresses"})) {
       pod.node_addresses.emplace(one.value("type", ""), one.value("address", ""));
     }
   }
@@ -214,8 +199,8 @@ bool is_empty_request(const kube::Object& claim) {
 
 // True if the object belongs to an earlier KafkaCluster of this name. The garbage collector will delete it soon.
 bool is_about_to_go(const kube::Object& object, const api::KafkaCluster& cluster) {
-  if (object.is_deleting() || cluster.uid.empty() || !object.has({"metadata", "ownerReferences"})) return false;
-  const Json& owners = object.json()["metadata"]["ownerReferences"];
+  if (object.is_deleting() || cluster.uid.empty()) return false;
+  const Json& owners = object.at({"metadata", "ownerReferences"});
   return std::any_of(owners.begin(), owners.end(), [&](const Json& owner) {
     return owner.value("kind", "") == "KafkaCluster" && owner.value("uid", "") != cluster.uid;
   });
@@ -238,10 +223,7 @@ plan::ClaimFacts facts_of_claim(const kube::Object& claim, const api::KafkaClust
                          .is_to_be_replaced = claim.annotation(desired::kReplace) == "true",
                          .replace_attempts = claim.annotation(desired::kReplaceAttempts)};
   look_at_growth(claim, facts);
-  if (!claim.has({"metadata", "ownerReferences"})) return facts;
-  for (const Json& owner : claim.json()["metadata"]["ownerReferences"]) {
-    facts.is_owned = facts.is_owned || owner.value("uid", "") == cluster.uid;
-  }
+  facts.is_owned = claim.is_owned_by(cluster.uid);
   return facts;
 }
 
@@ -252,9 +234,17 @@ Status check_owner(const kube::Object& object, const api::KafkaCluster& cluster)
   return Error{Errc::conflict, object.key().to_string() + " of an earlier KafkaCluster with this name still exists"};
 }
 
-Status look_at_claims(Claims& claims, const api::KafkaCluster& cluster, plan::ClusterObserved& observed) {
-  TRY_ASSIGN(const std::vector<kube::Object>* const all, claims.get());
-  for (const kube::Object& claim : *all) {
+// Claims are recognized by the names that the StatefulSet uses, not by their labels: a restored copy of a claim may
+// have the same labels, and a claim created by hand may have none.
+Result<std::vector<kube::Object>> list_claims(kube::Client& kube, const api::KafkaCluster& cluster) {
+  TRY_ASSIGN(std::vector<kube::Object> all, kube.list("PersistentVolumeClaim", cluster.name_space, {}));
+  std::erase_if(all, [&](const kube::Object& claim) { return !desired::ordinal_of_claim(cluster.name, claim.name()); });
+  return all;
+}
+
+Status look_at_claims(const std::vector<kube::Object>& claims, const api::KafkaCluster& cluster,
+                      plan::ClusterObserved& observed) {
+  for (const kube::Object& claim : claims) {
     if (claim.is_deleting()) {
       observed.going_claims.insert(*desired::ordinal_of_claim(cluster.name, claim.name()));
       continue;
@@ -262,34 +252,8 @@ Status look_at_claims(Claims& claims, const api::KafkaCluster& cluster, plan::Cl
     TRY(check_owner(claim, cluster));
     observed.claims.push_back(facts_of_claim(claim, cluster));
   }
-  std::sort(observed.claims.begin(), observed.claims.end(),
-            [](const auto& a, const auto& b) { return a.ordinal < b.ordinal; });
+  std::ranges::sort(observed.claims, {}, &plan::ClaimFacts::ordinal);
   return ok();
-}
-
-// Asks the brokers for their logs only if there are volumes without a broker, or if volumes may have been lost.
-plan::KeptFacts kept_facts(KafkaClients& clients, const api::KafkaCluster& cluster,
-                           const plan::ClusterObserved& observed) {
-  plan::KeptFacts kept;
-  if (!observed.claims.empty()) kept.brokers = observed.claims.back().ordinal + 1;
-  const bool may_lack_some = plan::has_log(cluster, observed);
-  if (!may_lack_some && kept.brokers <= plan::followed(cluster, observed).replicas) return kept;
-  std::vector<plan::PodFacts> running = observed.pods;
-  for (plan::PodFacts& pod : running) pod.is_ready = !pod.is_deleting;
-  const auto brokers = brokers_of(clients, cluster, running, plan::cluster_id_of(cluster, observed));
-  if (!brokers) return kept;
-  std::pair<int64_t, int64_t> newest{-1, -1};
-  for (const Result<rpc::BrokerSelf>& broker : (*brokers)->ask_each()) {
-    if (!broker) continue;
-    const rpc::QuorumSelf& log = broker->quorum;
-    kept.logs.push_back({broker->id.value(), log.last, log.last_term, log.is_log_aside});
-    if (std::pair(log.last_term, log.last) <= newest) continue;
-    newest = {log.last_term, log.last};
-    kept.voters.clear();
-    for (const metadata::VoterImage& voter : log.voters) kept.voters.push_back(voter.id.value());
-  }
-  std::sort(kept.logs.begin(), kept.logs.end(), [](const auto& a, const auto& b) { return a.broker < b.broker; });
-  return kept;
 }
 
 }  // namespace
@@ -305,7 +269,7 @@ plan::PodFacts facts_of_pod(const kube::Object& pod) {
                        .broker_tls = pod.annotation(desired::kBrokerTls),
                        .has_operator_listener = desired::has_operator_listener(pod),
                        .keys_hash = pod.annotation(desired::kKeysHash),
-                       .is_ready = is_ready(pod),
+                       .is_ready = pod.is_ready(),
                        .is_deleting = pod.is_deleting(),
                        .is_held = pod.has_finalizer(desired::kHeld),
                        .ends_ms = kube::time_of(pod.text_at({"metadata", "deletionTimestamp"})).value_or(-1),
@@ -329,24 +293,26 @@ plan::PodFacts facts_of_pod(const kube::Object& pod) {
   return facts;
 }
 
+const kube::Object* claim_of(const std::vector<kube::Object>& claims, const plan::PodFacts& pod) {
+  const auto found = std::ranges::find(claims, std::string(desired::kDataVolume) + "-" + pod.name, &kube::Object::name);
+  return found == claims.end() ? nullptr : &*found;
+}
+
 Result<std::vector<plan::PodFacts>> observe_pods(kube::Client& kube, const std::string& name_space,
                                                  const std::string& cluster) {
   TRY_ASSIGN(const std::vector<kube::Object> pods, kube.list("Pod", name_space, desired::selector(cluster)));
   std::vector<plan::PodFacts> result;
   for (const kube::Object& pod : pods) result.push_back(facts_of_pod(pod));
-  std::sort(result.begin(), result.end(),
-            [](const plan::PodFacts& a, const plan::PodFacts& b) { return a.ordinal < b.ordinal; });
+  std::ranges::sort(result, {}, &plan::PodFacts::ordinal);
   return result;
 }
 
 std::string bootstrap_of(const api::KafkaCluster& cluster, const std::vector<plan::PodFacts>& pods) {
-  std::vector<plan::PodFacts> ready;
-  std::copy_if(pods.begin(), pods.end(), std::back_inserter(ready),
-               [](const plan::PodFacts& pod) { return pod.is_ready; });
+  std::vector<plan::PodFacts> ready = pods;
+  std::erase_if(ready, [](const plan::PodFacts& pod) { return !pod.is_ready; });
   // Pods without the listener come first in a cluster that is no longer secure, because its network policy has changed.
   const auto has_listener = [](const plan::PodFacts& pod) { return pod.has_operator_listener; };
-  if (!desired::is_secure(cluster) && !std::all_of(ready.begin(), ready.end(), has_listener))
-    std::erase_if(ready, has_listener);
+  if (!desired::is_secure(cluster) && !std::ranges::all_of(ready, has_listener)) std::erase_if(ready, has_listener);
   std::string secure;
   for (const plan::PodFacts& pod : ready) {
     if (!has_listener(pod)) continue;
@@ -400,7 +366,7 @@ Result<plan::ClusterObserved> observe_objects(kube::Client& kube, const api::Kaf
   }
   TRY_ASSIGN(result.pods, observe_pods(kube, cluster.name_space, cluster.name));
   TRY(find_missing_dependencies(kube, cluster.name_space, plan::rollback_dependencies(cluster, result), result));
-  Claims claims(kube, cluster);
+  TRY_ASSIGN(const std::vector<kube::Object> claims, list_claims(kube, cluster));
   TRY(look_at_claims(claims, cluster, result));
   explain_growth(kube, cluster.name_space, result.claims);
   explain_by_events(kube, claims, cluster, result);
@@ -408,14 +374,9 @@ Result<plan::ClusterObserved> observe_objects(kube::Client& kube, const api::Kaf
   if (cluster.autoscaling && cluster.autoscaling->mode == "Auto") {
     TRY_ASSIGN(result.other_autoscaler, other_autoscaler_of(kube, cluster));
   }
-  if (asks_for_nodes(cluster)) add_nodes(kube, cluster, result.pods);
+  const auto needs_node = [](const api::ListenerSpec& one) { return !one.advertised.node_address.empty(); };
+  if (cluster.rack || std::ranges::any_of(cluster.listeners, needs_node)) add_nodes(kube, cluster, result.pods);
   return result;
-}
-
-void observe_brokers(KafkaClients& clients, const api::KafkaCluster& cluster, plan::ClusterObserved& observed) {
-  observed.kafka = kafka_facts(clients, cluster, observed);
-  if (!observed.kafka.is_certain()) observed.kept = kept_facts(clients, cluster, observed);
-  look_further(clients, cluster, observed);
 }
 
 }  // namespace millrace::controller

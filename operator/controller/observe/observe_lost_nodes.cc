@@ -4,7 +4,6 @@
 #include <nlohmann/json.hpp>
 #include <optional>
 
-#include "operator/controller/observe/claims.h"
 #include "operator/controller/observe/observe.h"
 
 namespace millrace::controller {
@@ -30,7 +29,7 @@ struct Home {
 // Nothing if another node could use the volume now or later, such as a new node in the same zone. Drivers for local
 // disks use labels of their own, whose value is the name of the node.
 std::optional<Home> home_of(const kube::Object& volume, const std::string& selected_node) {
-  const Json terms = volume.json().value("/spec/nodeAffinity/required/nodeSelectorTerms"_json_pointer, Json::array());
+  const Json& terms = volume.at({"spec", "nodeAffinity", "required", "nodeSelectorTerms"});
   if (terms.size() != 1) return std::nullopt;
   for (const Json& rule : terms[0].value("matchExpressions", Json::array())) {
     const Json values = rule.value("values", Json::array());
@@ -45,9 +44,8 @@ std::optional<Home> home_of(const kube::Object& volume, const std::string& selec
 // Whether an administrator has declared that the node is off. Kubernetes then deletes its pods by the same rule. A node
 // that is only not ready may still run them.
 bool is_out_of_service(const kube::Object& node) {
-  const Json* const ready = node.condition("Ready");
-  if (ready != nullptr && ready->value("status", "") == "True") return false;
-  const Json taints = node.json().value("/spec/taints"_json_pointer, Json::array());
+  if (node.is_ready()) return false;
+  const Json& taints = node.at({"spec", "taints"});
   return std::any_of(taints.begin(), taints.end(),
                      [](const Json& taint) { return taint.value("key", "") == kOutOfService; });
 }
@@ -78,13 +76,13 @@ Result<std::string> lost_node_of(kube::Client& kube, const kube::Object& claim) 
 
 }  // namespace
 
-Status find_lost_nodes(kube::Client& kube, Claims& claims, const api::KafkaCluster& cluster,
+Status find_lost_nodes(kube::Client& kube, const std::vector<kube::Object>& claims, const api::KafkaCluster& cluster,
                        plan::ClusterObserved& observed) {
   if (!cluster.storage.replace_lost_after_seconds) return ok();
   int32_t looked_at = 0;
   for (plan::PodFacts& pod : observed.pods) {
     if (!pod.waits_for_node() || ++looked_at > kPodsMax) continue;
-    TRY_ASSIGN(const kube::Object* const claim, claims.of(pod));
+    const kube::Object* const claim = claim_of(claims, pod);
     if (claim == nullptr) continue;
     Result<std::string> lost = lost_node_of(kube, *claim);
     if (!lost && lost.error().code == Errc::permission_denied) {

@@ -2,6 +2,9 @@
 
 #include <nlohmann/json.hpp>
 
+#include "broker/base/strings.h"
+#include "broker/base/url.h"
+
 namespace millrace::kube::http {
 
 using kube::Json;
@@ -12,8 +15,7 @@ namespace {
 // Names the disruption budgets that refused an eviction. The status message leaves them out.
 std::string budgets_in(const Object& status) {
   std::string result;
-  if (!status.has({"details", "causes"})) return result;
-  for (const Json& cause : status.json()["details"]["causes"]) {
+  for (const Json& cause : status.at({"details", "causes"})) {
     if (cause.value("reason", "") == "DisruptionBudget") result += " " + cause.value("message", "");
   }
   return result;
@@ -21,36 +23,17 @@ std::string budgets_in(const Object& status) {
 
 }  // namespace
 
-std::string url_encoded(std::string_view text) {
-  constexpr std::string_view kDigits = "0123456789ABCDEF";
-  constexpr std::string_view kPlain = "-._~";
-  std::string result;
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    const bool is_letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
-    if (is_letter || kPlain.find(c) != std::string_view::npos) {
-      result += c;
-    } else {
-      result.append({'%', kDigits[byte >> 4], kDigits[byte & 15]});
-    }
-  }
-  return result;
-}
-
 std::string selector_text(const std::map<std::string, std::string>& selector) {
-  std::string result;
-  for (const auto& [name, value] : selector) {
-    result.append(result.empty() ? "" : ",").append(name).append("=").append(value);
-  }
-  return url_encoded(result);
+  return percent_encoded(join(selector, ",", [](const auto& one) { return one.first + "=" + one.second; }));
 }
 
 std::string path_of(const kube::Kind& kind, std::string_view name_space, std::string_view name) {
   std::string path = kind.api_version.find('/') == std::string_view::npos ? "/api/" : "/apis/";
   path += kind.api_version;
-  if (kind.scope == kube::Scope::name_space && !name_space.empty()) path += "/namespaces/" + url_encoded(name_space);
+  if (kind.scope == kube::Scope::name_space && !name_space.empty())
+    path += "/namespaces/" + percent_encoded(name_space);
   path.append("/").append(kind.plural);
-  if (!name.empty()) path += "/" + url_encoded(name);
+  if (!name.empty()) path += "/" + percent_encoded(name);
   return path;
 }
 
