@@ -59,7 +59,6 @@ struct Present {
 std::vector<kube::Object> objects_of(const api::KafkaCluster& cluster, const Defaults& defaults,
                                      const std::string& cluster_id, const Present& present = {});
 
-// Each kind of object has its own file.
 kube::Object config_map(const api::KafkaCluster& cluster, const std::string& cluster_id, const Present& present = {});
 kube::Object headless_service(const api::KafkaCluster& cluster);
 kube::Object bootstrap_service(const api::KafkaCluster& cluster);

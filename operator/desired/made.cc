@@ -24,7 +24,7 @@ const std::string kKnowsData = "knowsData";
 // The part of a specification that determines pods and configuration files. It leaves out the number of brokers, the
 // size of volumes, other objects than pods, and properties that running brokers take over.
 Json relevant(const kube::Object& cluster) {
-  Json spec = api::with_defaults(cluster).json()["spec"];
+  Json spec = api::with_defaults(kube::Object({{"kind", cluster.kind()}, {"spec", cluster.at({"spec"})}})).at({"spec"});
   for (const char* member :
        {"replicas", "autoscaling", "balancing", "topicNamespaces", "podMonitor", "podDisruptionBudget", "networkPolicy",
         "maintenanceWindows", "userNamespaces", "namespacePrefixes", "certificates", "brokerTls", "restoreFrom",
@@ -79,7 +79,7 @@ kube::Object keep_what_was_made(const api::KafkaCluster& cluster, const std::str
   const Json before = present == nullptr ? Json() : Json::parse(present->annotation(kMadeAs), nullptr, false);
   const bool is_whole =
       before.is_object() && before.contains(kFrom) && before.contains(kTemplate) && before.contains(kFile);
-  if (is_whole && updated(before[kFrom]) == from) made = before;
+  if (is_whole && (before[kFrom] == from || updated(before[kFrom]) == from)) made = before;
   config_map["metadata"]["annotations"][std::string(kMadeAs)] = made.dump();
   return kube::Object(std::move(made));
 }

@@ -7,11 +7,39 @@
 #include "operator/desired/desired.h"
 #include "operator/desired/external.h"
 #include "operator/desired/made.h"
+#include "operator/desired/metadata.h"
 #include "operator/desired/names.h"
 #include "operator/desired/routes.h"
 #include "operator/desired/schema_registry.h"
 
 namespace millrace::desired {
+
+// Allows one broker at a time to be away, and none while replicas lag: Kubernetes counts a broker that still catches
+// up as available. A drain may always evict pods that are not ready: they serve nobody.
+kube::Object pod_disruption_budget(const api::KafkaCluster& cluster, bool has_lagging_replicas) {
+  const Json spec{{"maxUnavailable", has_lagging_replicas ? 0 : 1},
+                  {"unhealthyPodEvictionPolicy", "AlwaysAllow"},
+                  {"selector", {{"matchLabels", selector(cluster.name)}}}};
+  return kube::Object(owned_object(cluster, "PodDisruptionBudget", stateful_set_name(cluster.name), spec,
+                                   cluster.pod_disruption_budget.labels));
+}
+
+// Has an effect only where the Prometheus Operator is installed.
+kube::Object pod_monitor(const api::KafkaCluster& cluster) {
+  const Json endpoint{{"port", std::string(kHttpPortName)}, {"path", "/metrics"}};
+  const Json spec{{"selector", {{"matchLabels", selector(cluster.name)}}},
+                  {"podTargetLabels", Json::array({kClusterLabel})},  // deploy/monitoring selects clusters by it
+                  {"podMetricsEndpoints", Json::array({endpoint})}};
+  return kube::Object(
+      owned_object(cluster, "PodMonitor", stateful_set_name(cluster.name), spec, cluster.pod_monitor.labels));
+}
+
+// Has no rights, and pods get no token, because brokers never call the API server.
+kube::Object service_account(const api::KafkaCluster& cluster) {
+  Json account = owned_object(cluster, "ServiceAccount", stateful_set_name(cluster.name), nullptr);
+  account["automountServiceAccountToken"] = false;
+  return kube::Object(account);
+}
 
 std::vector<kube::Object> objects_of(const api::KafkaCluster& cluster, const Defaults& defaults,
                                      const std::string& cluster_id, const Present& present) {

@@ -2,8 +2,7 @@ operator_library(plan
   PARTS volumes access bucket cluster rollout mirrors topics users
   SRCS
     cluster_objects.cc cluster_plan.cc managed_config.cc plan.cc replicas.cc rollout_state.cc standing.cc steps.cc
-    volumes/cluster_claims.cc volumes/cluster_growth.cc volumes/cluster_loss.cc volumes/cluster_offline_growth.cc
-    volumes/cluster_storage.cc
+    volumes/cluster_claims.cc volumes/cluster_growth.cc volumes/cluster_loss.cc volumes/cluster_storage.cc
     access/cluster_addresses.cc access/cluster_console.cc access/cluster_ports.cc access/cluster_security.cc
     bucket/cluster_backup.cc bucket/cluster_object_storage.cc bucket/cluster_restore.cc
     cluster/broker_maintenance.cc
@@ -13,7 +12,7 @@ operator_library(plan
     cluster/cluster_status.cc
     cluster/cluster_usage.cc cluster/cluster_withdrawal.cc cluster/ignored.cc cluster/maintenance.cc cluster/refusals.cc
     cluster/restart_group.cc
-    rollout/cluster_rollout.cc rollout/rollout_change.cc rollout/rollout_failure.cc rollout/rollout_record.cc
+    rollout/cluster_rollout.cc rollout/rollout_change.cc rollout/rollout_progress.cc rollout/rollout_record.cc
     mirrors/mirror_properties.cc mirrors/mirror_report.cc mirrors/mirror_settings.cc
     topics/topic_plan.cc
     users/user_plan.cc

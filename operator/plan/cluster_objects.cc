@@ -49,11 +49,6 @@ desired::Present present_of(const api::KafkaCluster& now, const ClusterObserved&
 
 }  // namespace
 
-bool is_owned_by(const api::KafkaCluster& cluster, const kube::Object& object) {
-  return std::ranges::any_of(object.json()["metadata"].value("ownerReferences", kube::Json::array()),
-                             [&](const kube::Json& owner) { return owner.value("uid", "") == cluster.uid; });
-}
-
 kube::Object annotated(const kube::Object& object, std::string_view name, const std::string& value) {
   kube::Json changed = object.json();
   changed["metadata"]["annotations"][std::string(name)] = value;
@@ -88,7 +83,7 @@ void plan_budget(const api::KafkaCluster& cluster, const ClusterObserved& observ
     }
   }
   const kube::Object* const second = budget_for_pending(cluster, observed);
-  if (budgets.size() == 1 && second != nullptr && !second->is_deleting() && is_owned_by(cluster, *second)) {
+  if (budgets.size() == 1 && second != nullptr && !second->is_deleting() && second->is_owned_by(cluster.uid)) {
     plan.steps.emplace_back(DeleteObject{second->key(), second->uid()});
   }
 }
@@ -126,7 +121,7 @@ void plan_objects(const api::KafkaCluster& cluster, const std::vector<kube::Obje
   for (const kube::Object& object : observed.owned) {
     if (leads_to_old_pods(object, hash, observed)) continue;
     const bool is_wanted = std::ranges::find(wanted, object.key(), &kube::Object::key) != wanted.end();
-    if (is_wanted || object.is_deleting() || !is_owned_by(cluster, object)) continue;
+    if (is_wanted || object.is_deleting() || !object.is_owned_by(cluster.uid)) continue;
     plan.steps.push_back(DeleteObject{object.key(), object.uid()});
   }
 }

@@ -16,7 +16,6 @@ const kube::Object* find_owned(const ClusterObserved& observed, const kube::Obje
 // The brokers' ConfigMap and StatefulSet; null if they do not exist.
 const kube::Object* find_config_map(const api::KafkaCluster& cluster, const ClusterObserved& observed);
 const kube::Object* find_stateful_set(const api::KafkaCluster& cluster, const ClusterObserved& observed);
-bool is_owned_by(const api::KafkaCluster& cluster, const kube::Object& object);
 // A copy of the object with this annotation.
 kube::Object annotated(const kube::Object& object, std::string_view name, const std::string& value);
 // Applies the wanted objects that differ, and deletes owned objects that are no longer wanted.

@@ -11,6 +11,7 @@
 #include "operator/desired/recovery.h"
 #include "operator/desired/routes.h"
 #include "operator/kube/text_hash.h"
+#include "operator/kube/time.h"
 #include "operator/plan/access/cluster_addresses.h"
 #include "operator/plan/access/cluster_security.h"
 #include "operator/plan/bucket/cluster_backup.h"
@@ -32,7 +33,6 @@
 #include "operator/plan/cluster_objects.h"
 #include "operator/plan/rollout/cluster_rollout.h"
 #include "operator/plan/volumes/cluster_growth.h"
-#include "operator/plan/volumes/cluster_offline_growth.h"
 #include "operator/plan/volumes/cluster_storage.h"
 
 namespace millrace::plan {
@@ -229,9 +229,13 @@ void warn(std::string reason, const std::string& message, Plan& plan) {
   }
 }
 
-std::string in_status(const kube::Object& object, std::string_view condition, const char* field) {
-  const Json* const written = object.condition(condition);
-  return written == nullptr ? "" : written->value(field, "");
+std::optional<int64_t> blocked_since(const api::KafkaCluster& cluster, const std::string& rule,
+                                     const std::string& object) {
+  for (const Json& one : cluster.object.at({"status", "rollout", "blockedBy"})) {
+    if (one.value("rule", "") == rule && one.value("object", "") == object)
+      return kube::time_of(one.value("since", ""));
+  }
+  return std::nullopt;
 }
 
 int32_t ready_count(const std::vector<PodFacts>& pods) {
@@ -318,7 +322,7 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
     plan.conditions = {stalled(reason, message), availability(observed)};
     plan.blocked_by.push_back({reason, "KafkaCluster " + cluster.name, message});
     plan_budget(cluster, observed, plan);
-    if (in_status(cluster.object, kReady, "message") != message) plan.notes.push_back({true, reason, message});
+    if (cluster.object.condition_text(kReady, "message") != message) plan.notes.push_back({true, reason, message});
     warn_of_ignored(cluster, defaults, plan);
     if (plan.warning) plan.conditions.push_back(*plan.warning);
     return plan;
@@ -351,13 +355,14 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
     return plan;
   }
   std::vector<kube::Object> wanted = wanted_objects(now, observed, defaults);
-  const std::string hash = desired::template_hash_of(stateful_set_of(wanted));
+  const std::string hash = plan.revision = desired::template_hash_of(stateful_set_of(wanted));
   const Rollout rollout(now, wanted, observed);
   if (defaults.is_local || rollout.has_failed() || restore_stage(observed.kafka) == RestoreStage::selecting) {
     now.maintenance_windows.clear();
   }
-  const PostponedRestarts postponed(now, hash, rollout.seen_as());
-  const ClusterObserved& seen = postponed.seen_as();
+  ClusterObserved seen = observed;
+  rollout.hold_back(seen);
+  const std::optional<Block> window = postpone_restarts(now, hash, seen);
   const bool lacks_addresses = now.replicas < wanted_brokers;
   const bool is_held_back = hold_back_pending(now, seen, defaults, wanted);
   plan_objects(cluster, with_services_for(wanted_brokers, wanted, now, observed, defaults), observed, plan);
@@ -399,7 +404,9 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   if (!is_ready) block_on_pods(now, observed, plan);
   const bool is_leaving = !brokers || *brokers < now.replicas;  // none: it is not known yet which replicas they have
   plan.conditions.push_back(moves ? *moves : progressing(is_outdated(seen, hash), is_leaving, is_ready));
-  postponed.tell(plan, plan.conditions.back());
+  if (window) plan.blocked_by.push_back(*window);
+  if (window && plan.conditions.back().status == ConditionStatus::no)
+    plan.conditions.back() = {std::string(kProgressing), ConditionStatus::yes, "WaitingForWindow", window->message};
   tell_of_replicas(observed.kafka, plan, plan.conditions.back());
   rollout.tell(plan);
   if (is_held_back) tell_of_held_back(now, plan);

@@ -65,8 +65,9 @@ inline constexpr int32_t kBrokersMax = 100;
 // Adds a warning to plan.warning.
 void warn(std::string reason, const std::string& message, Plan& plan);
 
-// A field of a condition in the object's status, such as "reason"; "" if the status lacks the condition.
-std::string in_status(const kube::Object& object, std::string_view condition, const char* field);
+// Since when the status has reported this block; none if it does not.
+std::optional<int64_t> blocked_since(const api::KafkaCluster& cluster, const std::string& rule,
+                                     const std::string& object);
 
 // The holder name in permits to stop brokers of this cluster. It does not change when the operator restarts.
 std::string permit_holder(const api::KafkaCluster& cluster);

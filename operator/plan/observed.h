@@ -74,6 +74,7 @@ struct PodFacts {
 
   // Whether the pod is to be restarted now with the pod template that has this hash.
   bool is_outdated(std::string_view wanted_hash) const { return template_hash != wanted_hash && !waits_for_window; }
+  bool serves_with(std::string_view hash) const { return template_hash == hash && is_ready && !is_deleting; }
   bool waits_for_node() const { return !is_ready && !is_deleting && node.empty(); }
 };
 

@@ -84,7 +84,8 @@ struct Plan {
   std::optional<kube::Object> status{};      // without the conditions; none: those fields stay
   std::optional<bool> has_finalizer{};       // none: it stays
   bool is_final = false;                     // The conditions and the status describe the state after the steps.
-  std::optional<Error> error{};              // The reconciliation counts as failed.
+  std::string revision{};        // of a KafkaCluster: the hash of its pod template, if the plan has needed it
+  std::optional<Error> error{};  // The reconciliation counts as failed.
 };
 
 // Time until the next look at a state that no watch reports.

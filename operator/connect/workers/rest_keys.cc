@@ -8,6 +8,7 @@
 #include "broker/tls/crypto.h"
 #include "broker/tls/issuing.h"
 #include "broker/tls/openssl.h"
+#include "operator/desired/recent_results.h"
 #include "operator/kube/http/access.h"
 #include "operator/kube/http/tls.h"
 
@@ -29,6 +30,8 @@ Result<std::string> as_pkcs12(const tls::KeyPair& pair) {
   i2d_PKCS12(store.get(), &end);
   return bytes;
 }
+
+std::vector<tls::CertificateFacts> read_facts(const std::string& chain) { return tls::facts_of(chain); }
 
 }  // namespace
 
@@ -54,7 +57,7 @@ Result<RestKeys> renewed_keys(RestKeys present, const std::string& domain, Times
   if (present.salt.empty()) present.salt = tls::secret_text(32);
   if (domain.empty()) return present;
   const std::vector<std::string> hosts{"*." + domain};
-  const std::vector<tls::CertificateFacts> facts = tls::facts_of(present.certificate);
+  const std::vector<tls::CertificateFacts> facts = desired::recently_read<read_facts>(present.certificate);
   if (!present.store.empty() && facts.size() == 1 && facts[0].hosts == hosts &&
       now_ms < facts[0].expires_ms - kKeyRenewalMs) {
     return present;

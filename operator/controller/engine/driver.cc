@@ -6,7 +6,6 @@
 
 #include "broker/base/printable.h"
 #include "operator/controller/execute/events.h"
-#include "operator/controller/execute/spec_errors.h"
 #include "operator/controller/execute/status.h"
 #include "operator/desired/names.h"
 #include "operator/kube/guarded.h"

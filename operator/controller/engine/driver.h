@@ -26,4 +26,11 @@ std::string intent_of(const kube::Object& object);
 // Whether the object, or its namespace, is gone or being deleted.
 Result<bool> is_being_deleted(kube::Client& kube, const kube::ObjectKey& key);
 
+// Whether the schema, the API server or the brokers have rejected a value that comes from a resource's specification.
+// Its author must correct it, so it does not count as a failure of the operator.
+constexpr bool is_spec_error(Errc code) {
+  return code == Errc::invalid_argument || code == Errc::invalid_config || code == Errc::invalid_topic ||
+         code == Errc::invalid_partitions;
+}
+
 }  // namespace millrace::controller

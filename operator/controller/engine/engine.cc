@@ -6,7 +6,6 @@
 
 #include "operator/controller/engine/driver.h"
 #include "operator/controller/execute/secrets.h"
-#include "operator/controller/execute/spec_errors.h"
 #include "operator/controller/logger.h"
 #include "operator/desired/names.h"
 

@@ -8,7 +8,6 @@
 #include "broker/base/strings.h"
 #include "operator/controller/engine/driver.h"
 #include "operator/controller/execute/events.h"
-#include "operator/controller/execute/spec_errors.h"
 #include "operator/controller/execute/status.h"
 #include "operator/controller/kinds/cluster_keys.h"
 #include "operator/controller/kinds/console_pass.h"

@@ -178,7 +178,8 @@ std::set<PodDependency> console_rollback_dependencies(const api::KafkaCluster& c
 }
 
 bool is_of_console(const api::KafkaCluster& cluster, const kube::Object& object) {
-  if (!object.json()["metadata"].value("ownerReferences", Json::array()).empty()) return is_owned_by(cluster, object);
+  if (!object.json()["metadata"].value("ownerReferences", Json::array()).empty())
+    return object.is_owned_by(cluster.uid);
   return object.label(desired::kClusterLabel) == cluster.name &&
          object.label(desired::kComponentLabel) == desired::kConsole && !object.annotation(desired::kSettings).empty();
 }

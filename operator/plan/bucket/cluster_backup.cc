@@ -59,7 +59,7 @@ std::string earlier_backup_words(const KafkaFacts& kafka) {
 }
 
 bool has_told_of_earlier_backup(const api::KafkaCluster& cluster) {
-  return in_status(cluster.object, kWarning, "reason") == kEarlierBackupReason;
+  return cluster.object.condition_text(kWarning, "reason") == kEarlierBackupReason;
 }
 
 }  // namespace
@@ -87,7 +87,8 @@ void tell_of_backup(const api::KafkaCluster& cluster, const KafkaFacts& kafka, P
   if (!plan.steps.empty() || !has_backup_news(cluster, kafka)) return;
   if (is_failing) {
     plan.notes.push_back({true, condition.reason, condition.message});
-  } else if (condition.status == ConditionStatus::yes && in_status(cluster.object, kBackupReady, "status") == "False") {
+  } else if (condition.status == ConditionStatus::yes &&
+             cluster.object.condition_text(kBackupReady, "status") == "False") {
     plan.notes.push_back({false, "BackupResumed", condition.message});
   }
 }
@@ -109,7 +110,7 @@ std::optional<api::BackupStatus> backup_status(const kube::Object& cluster, cons
 
 bool has_backup_news(const api::KafkaCluster& cluster, const KafkaFacts& kafka) {
   const std::string reason = has_backup_condition(cluster, kafka) ? backup_condition(kafka).reason : "";
-  return reason != in_status(cluster.object, kBackupReady, "reason");
+  return reason != cluster.object.condition_text(kBackupReady, "reason");
 }
 
 }  // namespace millrace::plan

@@ -130,7 +130,8 @@ std::optional<api::ObjectStorageStatus> object_storage_status(const api::KafkaCl
 bool has_object_storage_news(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
   if (!cluster.object_storage) return false;
   const std::string hash = cluster.object.text_at({"status", "rollout", "revision"});
-  return in_status(cluster.object, kObjectStorageReady, "message") != object_storage_condition(hash, observed).message;
+  return cluster.object.condition_text(kObjectStorageReady, "message") !=
+         object_storage_condition(hash, observed).message;
 }
 
 }  // namespace millrace::plan

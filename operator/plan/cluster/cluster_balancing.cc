@@ -92,7 +92,7 @@ std::optional<Condition> plan_rebalance(const api::KafkaCluster& cluster, const 
   if (!observed.kafka.is_certain()) return std::nullopt;
   // A rebalance continues until all is even, also under another operator. So the status reports it before the first
   // move.
-  const bool has_begun = in_status(cluster.object, kProgressing, "reason") == kRebalancing;
+  const bool has_begun = cluster.object.condition_text(kProgressing, "reason") == kRebalancing;
   const auto rebalancing = [&](const std::string& words) {
     plan.check_again = std::min(plan.check_again, has_begun ? kCheckMoves : kCheckSoon);
     return Condition{std::string(kProgressing), ConditionStatus::yes, std::string(kRebalancing),

@@ -17,8 +17,7 @@ constexpr int64_t kCrashToldMs = 3'600'000;
 constexpr int kCrashesNamedMax = 3;
 
 std::optional<api::CrashStatus> crash_in_status(const api::KafkaCluster& cluster, int32_t id) {
-  if (!cluster.object.has({"status", "brokers"})) return std::nullopt;
-  for (const Json& one : cluster.object.json()["status"]["brokers"]) {
+  for (const Json& one : cluster.object.at({"status", "brokers"})) {
     if (!one.contains("lastCrash") || one.value("id", -1) != id) continue;
     const kube::Object crash(one["lastCrash"]);
     return api::CrashStatus{crash.text_at({"time"}), crash.text_at({"cause"})};
@@ -30,7 +29,7 @@ std::string many_words(int crashes) { return std::to_string(crashes) + " brokers
 
 // Older CRDs drop status.brokers[].lastCrash, but keep the Warning condition, which names or counts the crashes.
 bool is_in_warning(const api::KafkaCluster& cluster, const std::string& words, int number, int pods) {
-  const std::string message = in_status(cluster.object, kWarning, "message");
+  const std::string message = cluster.object.condition_text(kWarning, "message");
   if (message.find(words) != std::string::npos) return true;
   for (int counted = number; number > kCrashesNamedMax && counted <= pods; ++counted) {
     if (message.find(many_words(counted)) != std::string::npos) return true;

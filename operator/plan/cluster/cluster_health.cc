@@ -1,12 +1,10 @@
 #include "operator/plan/cluster/cluster_health.h"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 
 #include "broker/base/strings.h"
 #include "broker/base/strong_id.h"
 #include "operator/desired/names.h"
-#include "operator/kube/time.h"
 #include "operator/plan/bucket/cluster_restore.h"
 #include "operator/plan/cluster/cluster_quorum.h"
 #include "operator/plan/cluster_data.h"
@@ -69,11 +67,7 @@ bool is_stuck(const PodFacts& pod, const ClusterObserved& observed) {
 
 // Only the status tells since when a block has been reported.
 bool has_lasted(const Block& block, minutes limit, const api::KafkaCluster& now, const ClusterObserved& observed) {
-  const kube::Json before = now.object.json().value("/status/rollout/blockedBy"_json_pointer, kube::Json::array());
-  return std::any_of(before.begin(), before.end(), [&](const kube::Json& one) {
-    return one.value("rule", "") == block.rule && one.value("object", "") == block.object &&
-           has_lasted(kube::time_of(one.value("since", "")).value_or(-1), limit, observed);
-  });
+  return has_lasted(blocked_since(now, block.rule, block.object).value_or(-1), limit, observed);
 }
 
 bool keeps_pod_away(const Block& block, const api::KafkaCluster& now, const ClusterObserved& observed) {

@@ -1,7 +1,6 @@
 #include "operator/plan/cluster/cluster_lost_node.h"
 
 #include <algorithm>
-#include <nlohmann/json.hpp>
 
 #include "broker/base/strong_id.h"
 #include "operator/desired/names.h"
@@ -17,13 +16,8 @@ constexpr const char* kNodeLost = "NodeLost";
 // When the operator first saw that the node was gone. The status keeps this time for the next operator. A pod that was
 // created later had a predecessor that may have run, so the time begins again with the pod.
 int64_t lost_since(const api::KafkaCluster& cluster, const PodFacts& pod, int64_t now_ms) {
-  const kube::Json blocks = cluster.object.json().value("/status/rollout/blockedBy"_json_pointer, kube::Json::array());
-  for (const kube::Json& block : blocks) {
-    if (block.value("rule", "") != kNodeLost || block.value("object", "") != "pod " + pod.name) continue;
-    const std::optional<Timestamp> since = kube::time_of(block.value("since", ""));
-    if (since && *since <= now_ms) return std::max(*since, kube::time_of(pod.created).value_or(*since));
-  }
-  return now_ms;
+  const std::optional<int64_t> since = blocked_since(cluster, kNodeLost, "pod " + pod.name);
+  return since && *since <= now_ms ? std::max(*since, kube::time_of(pod.created).value_or(*since)) : now_ms;
 }
 
 void warn_of_rights(const PodFacts& pod, Plan& plan) {

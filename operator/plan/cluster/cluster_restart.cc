@@ -11,7 +11,7 @@
 #include "operator/plan/cluster/restart_group.h"
 #include "operator/plan/cluster_data.h"
 #include "operator/plan/cluster_plan.h"
-#include "operator/plan/volumes/cluster_offline_growth.h"
+#include "operator/plan/volumes/cluster_growth.h"
 
 namespace millrace::plan {
 

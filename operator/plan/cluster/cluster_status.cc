@@ -102,8 +102,9 @@ Json cluster_status(const api::KafkaCluster& cluster, const ClusterObserved& obs
   if (cluster.object.has({"status", "checkedAt"})) status.checked_at = cluster.object.text_at({"status", "checkedAt"});
   status.brokers = brokers(cluster, observed);
   const api::KafkaCluster now = followed(cluster, observed);
-  const kube::Object set = stateful_set_of(wanted_objects(now, observed, defaults));
-  status.rollout = rollout(observed, plan, desired::template_hash_of(set));
+  std::string hash = plan.revision;
+  if (hash.empty()) hash = desired::template_hash_of(stateful_set_of(wanted_objects(now, observed, defaults)));
+  status.rollout = rollout(observed, plan, hash);
   status.object_storage = object_storage_status(cluster, status.rollout.revision, observed);
   status.backup = backup_status(cluster.object, observed.kafka);
   status.restore = restore_status(now, observed);

@@ -58,11 +58,10 @@ std::optional<int64_t> next_window(const std::vector<api::MaintenanceWindow>& wi
   return next;
 }
 
-PostponedRestarts::PostponedRestarts(const api::KafkaCluster& cluster, std::string_view wanted_hash,
-                                     const ClusterObserved& observed)
-    : observed_(observed), object_("KafkaCluster " + cluster.name) {
+std::optional<Block> postpone_restarts(const api::KafkaCluster& cluster, std::string_view wanted_hash,
+                                       ClusterObserved& observed) {
   const std::optional<int64_t> begin = next_window(cluster.maintenance_windows, observed.now_ms);
-  if (!begin) return;
+  if (!begin) return std::nullopt;
   const std::string restart = cluster.object.annotation(desired::kRestart);
   const std::string log_from = cluster.object.annotation(desired::kLogFrom);
   const std::string replicas = std::to_string(desired::replicas_by_default(cluster.replicas));
@@ -70,23 +69,14 @@ PostponedRestarts::PostponedRestarts(const api::KafkaCluster& cluster, std::stri
     return pod.template_hash != wanted_hash && pod.is_ready && !pod.is_deleting && pod.restart == restart &&
            pod.log_from == log_from && pod.default_replicas == replicas;
   };
-  const auto count = std::count_if(observed.pods.begin(), observed.pods.end(), can_wait);
-  if (count == 0) return;
-  words_ = std::to_string(count) + (count == 1 ? " broker waits for its restart" : " brokers wait for their restarts") +
-           " until the maintenance window that begins on " + text_of(*begin) + ". To restart now, set annotation " +
-           std::string(desired::kRestart) + " to a new value";
-  seen_as_ = observed;
-  for (PodFacts& pod : seen_as_->pods) {
-    pod.waits_for_window = can_wait(pod);
-  }
-}
-
-void PostponedRestarts::tell(Plan& plan, Condition& progressing) const {
-  if (!seen_as_) return;
-  plan.blocked_by.push_back({"MaintenanceWindow", object_, words_});
-  if (progressing.status == ConditionStatus::no) {
-    progressing = {progressing.type, ConditionStatus::yes, "WaitingForWindow", words_};
-  }
+  const auto count = std::ranges::count_if(observed.pods, can_wait);
+  if (count == 0) return std::nullopt;
+  for (PodFacts& pod : observed.pods) pod.waits_for_window = pod.waits_for_window || can_wait(pod);
+  return Block{"MaintenanceWindow", "KafkaCluster " + cluster.name,
+               std::to_string(count) +
+                   (count == 1 ? " broker waits for its restart" : " brokers wait for their restarts") +
+                   " until the maintenance window that begins on " + text_of(*begin) +
+                   ". To restart now, set annotation " + std::string(desired::kRestart) + " to a new value"};
 }
 
 }  // namespace millrace::plan

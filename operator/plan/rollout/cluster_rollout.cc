@@ -9,7 +9,7 @@
 #include "operator/plan/cluster/cluster_restart.h"
 #include "operator/plan/cluster_objects.h"
 #include "operator/plan/rollout/rollout_change.h"
-#include "operator/plan/rollout/rollout_failure.h"
+#include "operator/plan/rollout/rollout_progress.h"
 
 namespace millrace::plan {
 
@@ -28,172 +28,6 @@ auto* config_map_in(Objects& objects) {
 const kube::Object* memory_in(const ClusterObserved& observed, const api::KafkaCluster& cluster) {
   const kube::Object* const map = find_config_map(cluster, observed);
   return map != nullptr ? map : find_stateful_set(cluster, observed);
-}
-
-bool differ_in(const Revision& a, const Revision& b, std::initializer_list<const char*> names) {
-  return std::any_of(names.begin(), names.end(),
-                     [&](const char* name) { return a.from().value(name, Json()) != b.from().value(name, Json()); });
-}
-
-bool is_ready_with(const PodFacts& pod, const std::string& hash) {
-  return pod.template_hash == hash && pod.is_ready && !pod.is_deleting;
-}
-
-// Whether brokers serve with this revision. A broker may be down for other reasons, but none keeps crashing.
-bool works(const Revision& revision, const ClusterObserved& observed) {
-  constexpr int64_t kRecentMs = 600'000;
-  const std::string hash = revision.hash();
-  const auto crashing = std::count_if(observed.pods.begin(), observed.pods.end(), [&](const PodFacts& pod) {
-    return pod.template_hash == hash && pod.restarts > 1 && pod.crash && observed.now_ms - pod.crash->at_ms < kRecentMs;
-  });
-  return 2 * static_cast<size_t>(crashing) < observed.pods.size() &&
-         std::ranges::any_of(observed.pods, [&](const PodFacts& pod) { return is_ready_with(pod, hash); });
-}
-
-// The ordinal after the last broker that has joined the cluster, or may have.
-int32_t first_new_broker(const ClusterObserved& observed) {
-  int32_t first = 1;
-  for (const metadata::BrokerReport& broker : observed.kafka.brokers) first = std::max(first, broker.id.value() + 1);
-  for (const PodFacts& pod : observed.pods) {
-    if (pod.is_ready || !observed.kafka.is_certain()) first = std::max(first, pod.ordinal + 1);
-  }
-  return first;
-}
-
-// The record for a new revision. None if there is nothing to try: the brokers return to what worked, only their number
-// has changed, or they recover from a loss, which must neither wait nor be undone.
-std::optional<RolloutRecord> begin(const Revision& next, const std::optional<Revision>& present,
-                                   const std::optional<RolloutRecord>& last, const ClusterObserved& observed) {
-  if (!std::ranges::any_of(observed.pods, [&](const PodFacts& pod) { return pod.template_hash != next.hash(); }))
-    return std::nullopt;
-  if (present && differ_in(*present, next, {"clusterId", "log", "restore"})) return std::nullopt;
-  RolloutRecord record;
-  record.started_ms = observed.now_ms;
-  record.revision = next.hash();
-  record.first_new = first_new_broker(observed);
-  if (last && last->phase != RolloutPhase::finished) {
-    record.previous = last->previous;
-    record.previous_level = last->previous_level;
-    record.level = last->level;
-    record.healthy = last->healthy;
-    record.first_new = std::min(record.first_new, last->first_new);
-  } else if (present && works(*present, observed)) {
-    record.previous = present;
-  }
-  for (const PodFacts& pod : observed.pods) {
-    if (pod.is_ready) record.healthy.insert(pod.ordinal);
-  }
-  if (!record.previous) return record;
-  const bool is_new =
-      differ_in(*record.previous, next, {"spec", "restart", "brokerTls"}) || record.previous->image() != next.image();
-  if (!is_new || record.previous->hash() == next.hash()) return std::nullopt;
-  return record;
-}
-
-// The updated pod that has been ready for the longest time among those that can lead partitions again; null: none.
-// A new broker has no data and no clients, so it proves nothing.
-const PodFacts* canary_of(const RolloutRecord& record, const api::KafkaCluster& now, const ClusterObserved& observed) {
-  const PodFacts* canary = nullptr;
-  for (const PodFacts& pod : observed.pods) {
-    const metadata::BrokerReport* const broker = observed.kafka.find(pod.ordinal);
-    if (pod.template_hash != record.revision || record.is_new(pod.ordinal) || broker == nullptr ||
-        broker->is_permitted_to(permit_holder(now)) || !not_back(*broker, &pod, observed.kafka).empty()) {
-      continue;
-    }
-    if (canary == nullptr || pod.since_ms < canary->since_ms) canary = &pod;
-  }
-  return canary;
-}
-
-void note_levels(const Revision& revision, const ClusterObserved& observed, RolloutRecord& record) {
-  if (!observed.feature_level || !record.previous || record.previous->image() == revision.image()) return;
-  record.level = *observed.feature_level;
-  const std::string hash = record.previous->hash();
-  if (std::ranges::any_of(observed.pods, [&](const PodFacts& pod) { return is_ready_with(pod, hash); })) {
-    record.previous_level = std::max(record.previous_level, record.level);
-  }
-}
-
-void note_progress(const api::KafkaCluster& now, const ClusterObserved& observed, RolloutRecord& record) {
-  const auto serves = [&](const PodFacts& pod) {
-    return is_ready_with(pod, record.revision) && !record.is_new(pod.ordinal);
-  };
-  for (const PodFacts& pod : observed.pods) {
-    if (record.is_under_way() && is_ready_with(pod, record.revision)) record.served.insert(pod.ordinal);
-  }
-  record.has_served = record.has_served || std::ranges::any_of(observed.pods, serves);
-  if (record.phase == RolloutPhase::canary) {
-    // Readiness that was lost and has returned between two observations shows in its time.
-    const auto still_serves = [&](const PodFacts& pod) { return serves(pod) && pod.since_ms <= record.serving_ms; };
-    if (!std::ranges::any_of(observed.pods, still_serves)) record.serving_ms = -1;
-    if (const PodFacts* const canary = record.serving_ms < 0 ? canary_of(record, now, observed) : nullptr) {
-      record.serving_ms = std::max(observed.now_ms, canary->since_ms);  // the node's clock may be ahead
-    }
-    const int64_t needed_ms = int64_t{1000} * now.rollout.canary_seconds;
-    if (needed_ms == 0 ? record.has_served
-                       : record.serving_ms >= 0 && observed.now_ms - record.serving_ms >= needed_ms) {
-      record.pass_canary();
-      record.serving_ms = -1;
-    }
-  }
-  // A broker that has lost its node must not keep the rollout open for ever.
-  const auto is_done = [&](int32_t id) {
-    constexpr int64_t kAwayMsMax = 3'600'000;
-    const PodFacts* const pod = observed.find_pod(id);
-    if (pod == nullptr || pod->template_hash != record.revision) return id >= now.replicas;
-    return serves(*pod) || (!pod->is_ready && pod->since_ms >= 0 && observed.now_ms - pod->since_ms > kAwayMsMax);
-  };
-  if (record.phase == RolloutPhase::updating && std::all_of(record.healthy.begin(), record.healthy.end(), is_done)) {
-    record.finish(observed.now_ms);
-  }
-}
-
-// Whether the operator was rolled back to the image that the brokers had before they took the newer operator's.
-bool follows_operator_back(const RolloutRecord& record, const Revision& revision, const desired::Defaults& defaults) {
-  return record.previous && revision.made.has({"knowsData"}) && revision.image() != defaults.image &&
-         record.previous->image() == defaults.image;
-}
-
-std::string failure_of(const RolloutRecord& record, const Revision& revision, const api::KafkaCluster& now,
-                       const ClusterObserved& observed, const desired::Defaults& defaults) {
-  if (follows_operator_back(record, revision, defaults)) {
-    for (const PodFacts& pod : observed.pods) {
-      if (has_crashed_with_change(pod, record) && !pod.is_ready) return crash_words(pod);
-    }
-  }
-  // Once all brokers have restarted without a change, there is nothing to stop or to undo.
-  const bool is_over =
-      !record.is_under_way() && (!record.previous || is_same_but_for_restart(*record.previous, revision));
-  return is_over || !is_watched(record, observed.now_ms)
-             ? ""
-             : find_failure(record, revision, now, observed, defaults.is_local);
-}
-
-std::string why_paused(const RolloutRecord& record, const Revision& revision, const api::KafkaCluster& now,
-                       const ClusterObserved& observed, const desired::Defaults& defaults) {
-  if (now.rollout.on_failure == "Pause" && !follows_operator_back(record, revision, defaults)) {
-    return std::string(kPauseIsAsked);
-  }
-  if (now.storage.type == api::StorageType::ephemeral && now.replicas == 1 && record.has_served) {
-    return "a restart would empty the ephemeral disk of the only broker";
-  }
-  return why_no_rollback(record, revision, observed);
-}
-
-void advance(const Revision& revision, const api::KafkaCluster& now, const ClusterObserved& observed,
-             const desired::Defaults& defaults, RolloutRecord& record) {
-  note_levels(revision, observed, record);
-  if (!record.has_failed()) note_faults(revision, now, observed, record);
-  const std::string failure =
-      record.has_failed() ? record.failure : failure_of(record, revision, now, observed, defaults);
-  if (!failure.empty()) {
-    record.change = record.previous ? change_between(*record.previous, revision) : "the pod template";
-    record.fail(failure, why_paused(record, revision, now, observed, defaults));
-    return;
-  }
-  note_progress(now, observed, record);
-  const auto has_crashed = [&](const PodFacts& pod) { return has_crashed_with_change(pod, record); };
-  if (is_watched(record, observed.now_ms) && std::ranges::any_of(observed.pods, has_crashed)) record.has_crashed = true;
 }
 
 // `previous` for the present number of brokers and source of the data, with the image of `imaged`.
@@ -226,8 +60,7 @@ void roll_back_for_recovery(const Revision& changed, const ClusterObserved& obse
 
 bool has_recovered(const Revision& revision, const api::KafkaCluster& now, const ClusterObserved& observed) {
   const std::string hash = revision.hash();
-  const auto ready =
-      std::ranges::count_if(observed.pods, [&](const PodFacts& pod) { return is_ready_with(pod, hash); });
+  const auto ready = std::ranges::count_if(observed.pods, [&](const PodFacts& pod) { return pod.serves_with(hash); });
   return ready >= now.replicas && observed.kafka.is_certain() && !unavailable_for_restore(observed.kafka);
 }
 
@@ -282,7 +115,7 @@ std::vector<kube::Object> next_objects(const api::KafkaCluster& now, const Clust
   if (kept) {
     record->previous = kept;
   } else if (!before || before->hash() != next->hash() || is_renewed) {
-    record = begin(*next, before, record ? record : interrupted, observed);
+    record = begin_rollout(*next, before, record ? record : interrupted, observed);
   }
   if (!record) return objects;
   const bool was_rolled_back = record->is_rolled_back();
@@ -297,7 +130,7 @@ std::vector<kube::Object> next_objects(const api::KafkaCluster& now, const Clust
       record->fail(record->failure, std::move(why));
     }
   }
-  if (!was_rolled_back) advance(*next, now, observed, defaults, *record);
+  if (!was_rolled_back) advance_rollout(*next, now, observed, defaults, *record);
   if (record->is_rolled_back() && (kept || !was_rolled_back)) {
     // The previous revision now counts as made from this specification, so it stays until that changes.
     Json made = record->previous->made.json();
@@ -455,13 +288,14 @@ Rollout::Rollout(const api::KafkaCluster& now, const std::vector<kube::Object>& 
   adds_brokers_ = desired::template_hash_of(stateful_set_of(wanted)) != record_->revision;
   is_plain_restart_ =
       record_->previous && is_same_but_for_restart(*record_->previous, *Revision::of(config_map_in(wanted)));
-  const auto waits = [&](const PodFacts& pod) { return adds_brokers_ || is_held_back(pod, *record_, observed); };
-  if (!std::ranges::any_of(observed.pods, waits)) return;
-  seen_as_ = observed;
-  for (PodFacts& pod : seen_as_->pods) pod.waits_for_window = waits(pod);
+}
+
+void Rollout::hold_back(ClusterObserved& seen) const {
+  if (!record_) return;
+  for (PodFacts& pod : seen.pods) pod.waits_for_window = adds_brokers_ || is_held_back(pod, *record_, observed_);
   // A restart for a volume would give the broker the change too.
-  for (ClaimFacts& claim : seen_as_->claims) {
-    const PodFacts* const pod = seen_as_->find_pod(claim.ordinal);
+  for (ClaimFacts& claim : seen.claims) {
+    const PodFacts* const pod = seen.find_pod(claim.ordinal);
     if (pod != nullptr && pod->waits_for_window && pod->template_hash != record_->revision) claim.waits = Waits::no;
   }
 }
@@ -501,7 +335,7 @@ std::optional<Block> Rollout::wait_for_load() const {
   const PodFacts* last = nullptr;
   int32_t updated = 0;
   for (const PodFacts& pod : observed_.pods) {
-    if (!is_ready_with(pod, record_->revision)) continue;
+    if (!pod.serves_with(record_->revision)) continue;
     ++updated;
     if (last == nullptr || pod.since_ms > last->since_ms) last = &pod;
   }

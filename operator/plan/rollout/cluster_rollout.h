@@ -35,8 +35,8 @@ class Rollout {
   bool is_paused() const { return record_ && record_->is_paused(); }
   // Whether the StatefulSet has the pod template of the specification.
   bool follows_spec() const { return !adds_brokers_ && !(record_ && record_->is_rolled_back()); }
-  // The observed state in which pods that keep their template for now are marked, so that other work goes on.
-  const ClusterObserved& seen_as() const { return seen_as_ ? *seen_as_ : observed_; }
+  // Marks the pods that keep their template for now in a copy of the observed state, so that other work goes on.
+  void hold_back(ClusterObserved& seen) const;
   // What the restart of the next ready broker waits for.
   std::optional<Block> wait() const;
   // Adds the steps and the events of a change of the state. If the rollout has failed, it adds the condition for that,
@@ -50,7 +50,6 @@ class Rollout {
   const ClusterObserved& observed_;
   std::optional<RolloutRecord> stored_;
   std::optional<RolloutRecord> record_;
-  std::optional<ClusterObserved> seen_as_;  // none: no pod is marked
   bool adds_brokers_ = false;  // the StatefulSet has the previous template until the pods of new brokers exist
   bool is_plain_restart_ = false;
 };

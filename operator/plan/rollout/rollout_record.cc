@@ -51,11 +51,8 @@ std::optional<RolloutRecord> read_record(const std::string& text) {
   record.first_new = static_cast<int32_t>(read->number_at({"firstNew"}, record.first_new));
   record.missing_ms = read->number_at({"missingMs"}, -1);
   record.quorum_ms = read->number_at({"quorumMs"});
-  for (const Json& one : read->json().value("crashes", Json::array())) {
-    if (!one.is_object()) continue;
-    const kube::Object crash(one);
-    record.crashes.push_back({crash.text_at({"pod"}), crash.number_at({"atMs"}), crash.has({"own"})});
-  }
+  for (const Json& one : read->at({"crashes"}))
+    record.crashes.push_back({kube::text_at(one, {"pod"}), kube::number_at(one, {"atMs"}), one.contains("own")});
   return record;
 }
 
@@ -71,11 +68,8 @@ std::string Revision::hash() const {
 }
 
 std::string Revision::image() const {
-  if (!made.has({"template", "spec", "containers"})) return "";
-  for (const Json& one : made.json()["template"]["spec"]["containers"]) {
-    if (!one.is_object()) continue;
-    const kube::Object container(one);
-    if (container.text_at({"name"}) == desired::kContainer) return container.text_at({"image"});
+  for (const Json& one : made.at({"template", "spec", "containers"})) {
+    if (kube::text_at(one, {"name"}) == desired::kContainer) return kube::text_at(one, {"image"});
   }
   return "";
 }
@@ -83,6 +77,10 @@ std::string Revision::image() const {
 const Json& Revision::from() const { return made.json()["from"]; }
 
 Json Revision::user_template() const { return made.json().value("/from/spec/template"_json_pointer, Json()); }
+
+bool differ_in(const Revision& a, const Revision& b, std::initializer_list<const char*> names) {
+  return std::ranges::any_of(names, [&](auto name) { return a.made.at({"from", name}) != b.made.at({"from", name}); });
+}
 
 std::optional<RolloutRecord> RolloutRecord::of(const kube::Object* config_map) {
   if (config_map == nullptr) return std::nullopt;

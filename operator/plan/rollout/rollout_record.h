@@ -25,6 +25,9 @@ struct Revision {
   kube::Json user_template() const;  // spec.template; null if it has none
 };
 
+// Whether they were made from different values of one of these members of from().
+bool differ_in(const Revision& a, const Revision& b, std::initializer_list<const char*> names);
+
 // Kubernetes keeps only the last crash of a pod, and its restart count includes restarts of the node.
 struct SeenCrash {
   std::string pod_uid;

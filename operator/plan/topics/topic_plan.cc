@@ -223,7 +223,7 @@ void tell_of_predecessor(const api::KafkaTopic& topic, const TopicObserved& obse
   const std::string words = predecessor_words(topic.topic, *observed.predecessor);
   plan.conditions.push_back({std::string(kWarning), ConditionStatus::yes, kPredecessorInTrash, words});
   // The status is written only in a pass without steps.
-  const bool is_new = words != in_status(topic.object, kWarning, "message");
+  const bool is_new = words != topic.object.condition_text(kWarning, "message");
   if (plan.steps.empty() && is_new) plan.notes.push_back({true, kPredecessorInTrash, words});
 }
 
@@ -232,7 +232,7 @@ void tell_of_predecessor(const api::KafkaTopic& topic, const TopicObserved& obse
 bool is_protected(const api::KafkaTopic& topic) { return topic.object.annotation(desired::kProtect) == "true"; }
 
 bool needs_predecessor(const api::KafkaTopic& topic, const std::string& topic_id) {
-  const bool has_warning = !in_status(topic.object, kWarning, "message").empty();
+  const bool has_warning = !topic.object.condition_text(kWarning, "message").empty();
   return !topic.is_deleting && (topic.object.text_at({"status", "topicId"}) != topic_id || has_warning);
 }
 

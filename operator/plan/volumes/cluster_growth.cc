@@ -91,7 +91,7 @@ bool is_growing(const ClaimFacts& claim) {
 void warn_and_tell(const api::KafkaCluster& cluster, const std::string& reason, const std::string& message,
                    Plan& plan) {
   warn(reason, message, plan);
-  const bool is_told = in_status(cluster.object, kWarning, "message").find(message) != std::string::npos;
+  const bool is_told = cluster.object.condition_text(kWarning, "message").find(message) != std::string::npos;
   if (!is_told) plan.notes.push_back({true, reason, message});
 }
 
@@ -137,6 +137,31 @@ std::string next_volume_size(const api::KafkaCluster& cluster, const ClusterObse
   std::string next = one_step_from(size, wanted.max_size, observed);
   plan.notes.push_back({false, "VolumesGrow", why + ", so all volumes grow from " + size + " to " + next});
   return next;
+}
+
+const ClaimFacts* claim_to_restart_for(const PodFacts& pod, const ClusterObserved& observed) {
+  // The kubelet lets a mounted file system grow within two minutes, if the driver can do that.
+  constexpr milliseconds kMountedMax = std::chrono::minutes(5);
+  const ClaimFacts* const claim = observed.find_claim(pod.ordinal);
+  if (claim == nullptr || claim->restarted_for == claim->size) return nullptr;
+  const bool is_late = observed.now_ms - claim->waits_since_ms > kMountedMax.count();
+  return claim->waits == Waits::for_detach || (claim->waits == Waits::for_start && is_late) ? claim : nullptr;
+}
+
+void warn_of_growth(const api::KafkaCluster& cluster, const ClusterObserved& observed, Plan& plan) {
+  for (const ClaimFacts& claim : observed.claims) {
+    const PodFacts* const pod = observed.find_pod(claim.ordinal);
+    if (claim.waits == Waits::no || pod == nullptr || pod->is_deleting) continue;
+    // A pod that is starting may still be waiting for its volume.
+    const bool has_started = pod->is_ready || !pod->trouble.empty();
+    const bool has_restarted = claim.restarted_for == claim.size && has_started;
+    if (claim.waits != Waits::for_repair && !has_restarted) continue;
+    warn_and_tell(cluster, "VolumeCannotGrow",
+                  "the volume of claim " + claim.name + " cannot grow from " + claim.capacity + " to " + claim.size +
+                      (has_restarted ? ", also after a restart of its broker" : "") +
+                      (claim.trouble.empty() ? "" : ": " + claim.trouble),
+                  plan);
+  }
 }
 
 }  // namespace millrace::plan

@@ -18,5 +18,10 @@ std::string volume_size(const api::KafkaCluster& cluster, const ClusterObserved&
 // Like volume_size(), or the next size if the disk of a broker is too full. Warns if the volumes would have to grow but
 // may not.
 std::string next_volume_size(const api::KafkaCluster& cluster, const ClusterObserved& observed, Plan& plan);
+// The claim whose volume grows once this pod has ended; null if there is none. plan_restart() restarts its
+// broker once for each size.
+const ClaimFacts* claim_to_restart_for(const PodFacts& pod, const ClusterObserved& observed);
+// Warns of volumes that cannot grow.
+void warn_of_growth(const api::KafkaCluster& cluster, const ClusterObserved& observed, Plan& plan);
 
 }  // namespace millrace::plan

@@ -1,9 +1,8 @@
 // Volumes that grow only while no pod uses them.
-#include "operator/plan/volumes/cluster_offline_growth.h"
-
 #include <chrono>
 
 #include "operator/plan/cluster_plan_test_support.h"
+#include "operator/plan/volumes/cluster_growth.h"
 
 namespace millrace::plan {
 namespace {
