@@ -179,9 +179,15 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
            one.condition(type)->value("observedGeneration", int64_t{0}) == one.generation();
   }
 
+  // A bad spec can keep a lost cluster from starting again.
+  bool is_cluster_down() {
+    const kube::Object cluster = world_.all("KafkaCluster").at(0);
+    return is(cluster, "Stalled") && !is(cluster, "Available");
+  }
+
   // Why the resource is neither as specified nor stalled; "" if it is one of them.
   std::string why_unsettled(const kube::Object& one) {
-    if (one.is_deleting()) return "its deletion does not end";
+    if (one.is_deleting() && !(is(one, "Stalled") && is_cluster_down())) return "its deletion does not end";
     const Json spec = one.json()["spec"];
     const std::string kind = one.kind();
     const std::string reason = one.condition("Ready") == nullptr ? "" : one.condition("Ready")->value("reason", "");
@@ -222,9 +228,7 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
   }
 
   std::string first_problem() {
-    // A bad spec can keep a lost cluster from starting again. The other resources then wait for it.
     const kube::Object cluster = world_.all("KafkaCluster").at(0);
-    if (is(cluster, "Stalled") && !is(cluster, "Available")) return "";
     std::vector<std::string> kinds{"KafkaCluster", "KafkaConnect"};
     kinds.insert(kinds.end(), kDependentKinds.begin(), kDependentKinds.end());
     for (const std::string& kind : kinds) {
@@ -239,6 +243,7 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
       if (pod && is(cluster, "Ready") && !claim.annotation("millrace.dev/replace").empty())
         return "claim " + claim.name() + " is not replaced: " + cluster.json()["status"].dump();
     }
+    if (is_cluster_down()) return "";
     for (const auto& [name, mirror] : world_.mirrors.mirrors) {
       if (mirror.state == "Copying" && !world_.store->get({"KafkaMirror", "default", name}))
         return "mirror " + name + " goes on copying";
@@ -257,7 +262,7 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
   }
 
   // Everything that the operator writes, except for the cluster's status, which has the time of the last health check,
-  // and for the Events about a pod that keeps crashing.
+  // and for the status and the Events about a pod that keeps crashing.
   std::string fingerprint() {
     std::string all = std::to_string(world_.kafka.changes().size() + world_.brokers.changes().size()) +
                       " changes of Kafka, " + std::to_string(world_.registry.writes) + " of the registry, " +
@@ -265,7 +270,7 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
     for (const kube::Kind& kind : kube::all_kinds()) {
       if (kind.name == "KafkaCluster") continue;
       for (const kube::Object& one : world_.all(kind.name)) {
-        if (one.text_at({"reason"}).ends_with("Crashed")) continue;
+        if (one.text_at({"reason"}).ends_with("Crashed") || is(one, "Stalled")) continue;
         all += "\n" + one.key().to_string() + " " + (kind.name == "Pod" ? one.uid() : one.resource_version()) +
                one.text_at({"note"});
       }
@@ -329,14 +334,18 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
 };
 
 TEST_P(OperatorSimulation, keeps_its_invariants_and_comes_to_rest) {
-  constexpr int kStartTicks = 10, kFaultyTicks = 120;
+  constexpr int kStartTicks = 10;
+  // Short runs end in more different states, from which the operator must come to rest.
+  const int faulty_ticks = std::array{10, 10, 20, 20, 40, 120}.at(below(6));
+  const size_t density = below(2) == 0 ? 3 : 7;
+  if (below(4) == 0) world_.zones = {0, 1, 0, 2, 1, 2};
   put_cluster();
   put_connect("1");
   for (int i = 0; i < kStartTicks; ++i) tick();
   ASSERT_EQ(first_problem(), "") << world_.all("KafkaCluster").at(0).json()["status"].dump();
   world_.brokers.put_topic("records", 6, 3, /*min_insync=*/2);
-  for (int i = 0; i < kFaultyTicks && !HasFailure(); ++i) {
-    for (size_t count = below(3); count > 0; --count) disturb();
+  for (int i = 0; i < faulty_ticks && !HasFailure(); ++i) {
+    for (size_t count = below(density); count > 0; --count) disturb();
     tick();
   }
   if (HasFailure()) return;
@@ -365,7 +374,7 @@ TEST(OperatorWorld, the_topics_of_workers_get_more_replicas_in_a_larger_cluster)
 // The option --gtest_random_seed=N, with N above 0, tries 100 other seeds.
 uint32_t first_seed() { return 100 * static_cast<uint32_t>(GTEST_FLAG_GET(random_seed)); }
 INSTANTIATE_TEST_SUITE_P(Seeds, OperatorSimulation,
-                         testing::Range(first_seed(), first_seed() + (first_seed() == 0 ? 2 : 100)));
+                         testing::Range(first_seed(), first_seed() + (first_seed() == 0 ? 4 : 100)));
 
 }  // namespace
 }  // namespace millrace::app

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <map>
 #include <memory>
 #include <string>
@@ -32,7 +33,7 @@ namespace millrace::app {
 class World {
  public:
   static constexpr std::chrono::seconds kTick{5};
-  static constexpr int32_t kZones = 3;  // A pod's ordinal decides its zone.
+  static constexpr int32_t kZones = 3;
 
   World() {
     kafka.share(brokers);
@@ -117,6 +118,7 @@ class World {
   ModelRegistry registry;
   ModelMirrors mirrors;
   ModelWorkers workers;
+  std::array<int32_t, 6> zones{0, 1, 2, 0, 1, 2};  // by the ordinal of the pod
   int32_t lost_zone = -1;
   // The brokers that the operator has stopped while they served, by the template that they got instead.
   std::map<std::string, std::set<int32_t>> restarted_with;
@@ -145,6 +147,7 @@ class World {
     Timestamp since_ms = 0;
     bool is_up = false;
     int restarts = 0;
+    Timestamp backs_off_until_ms = 0;
     Json last_end{};
     Json published{};
   };
@@ -182,6 +185,21 @@ class World {
     if (std::exchange(life.is_up, is_up) == is_up) return;
     life.since_ms = clock.wall_ms();
     if (life.is_broker) is_up ? brokers.start_broker(life.ordinal) : brokers.stop_broker(life.ordinal);
+    if (life.is_broker && is_up) brokers.set_rack(life.ordinal, std::to_string(zone_of(life.ordinal)));
+  }
+
+  int32_t zone_of(int32_t ordinal) const { return zones.at(static_cast<size_t>(ordinal)); }
+
+  void scale_down(const Life& life) {
+    static_cast<void>(store->remove(life.key, "").has_value());
+    if (!life.is_broker) return;
+    for (auto& [revision, restarted] : restarted_with) restarted.erase(life.ordinal);
+    std::set<int32_t> in_zone;
+    for (const metadata::BrokerReport& broker : brokers.state().brokers) {
+      if (broker.id.value() <= life.ordinal && zone_of(broker.id.value()) == zone_of(life.ordinal))
+        in_zone.insert(broker.id.value());
+    }
+    EXPECT_NE(in_zone, std::set{life.ordinal}) << "a scale-down took the last broker of a zone";
   }
 
   // Returns whether it was a broker that served.
@@ -232,15 +250,19 @@ class World {
   void run(Life& life, bool is_a_broker_down) {
     if (store->get(life.key)->is_deleting()) {
       end(life);
-    } else if (life.ordinal % kZones == lost_zone) {
+    } else if (zone_of(life.ordinal) == lost_zone) {
       set_up(life, false);
-    } else if (life.cpu != "900" && clock.wall_ms() > life.since_ms) {
+    } else if (life.cpu != "900" && clock.wall_ms() > std::max(life.since_ms, life.backs_off_until_ms)) {
       const bool crashes = life.cpu == "1m" || (life.cpu == "2m" && life.is_broker && life.is_up && is_a_broker_down);
-      set_up(life, !crashes);
       if (crashes) {
+        life.backs_off_until_ms = clock.wall_ms() + (life.restarts == 0 ? 0 : 10'000 << std::min(life.restarts - 1, 5));
         ++life.restarts;
-        life.last_end = {{"reason", "OOMKilled"}, {"exitCode", 137}, {"finishedAt", kube::time_text(clock.wall_ms())}};
+        life.last_end = {{"reason", "OOMKilled"},
+                         {"exitCode", 137},
+                         {"startedAt", kube::time_text(life.is_up ? life.since_ms : clock.wall_ms())},
+                         {"finishedAt", kube::time_text(clock.wall_ms())}};
       }
+      set_up(life, !crashes);
     }
     const std::string since = kube::time_text(life.since_ms);
     const bool is_ready = life.is_up && !(life.is_broker && loss_);
@@ -250,6 +272,7 @@ class World {
     Json container{
         {"name", life.is_broker ? "kafka" : "connect"}, {"ready", is_ready}, {"restartCount", life.restarts}};
     container["state"]["running"]["startedAt"] = since;
+    if (clock.wall_ms() < life.backs_off_until_ms) container["state"] = {{"waiting", {{"reason", "CrashLoopBackOff"}}}};
     if (life.restarts > 0) container["lastState"]["terminated"] = life.last_end;
     if (life.cpu == "900") {
       status["conditions"].push_back({{"type", "PodScheduled"}, {"status", "False"}, {"message", "no room"}});
@@ -266,11 +289,13 @@ class World {
       brokers.set_cluster_id(desired::cluster_id_from(cluster.uid()));
     for (const auto& [name, life] : lives_) check_volume(life);
     for (const kube::Object& set : all("StatefulSet")) {
-      ASSERT_TRUE(store->update_status(set.with_status({{"observedGeneration", set.generation()}})));
+      if (set.number_at({"status", "observedGeneration"}) != set.generation()) {
+        ASSERT_TRUE(store->update_status(set.with_status({{"observedGeneration", set.generation()}})));
+      }
       for (int32_t ordinal = 0; ordinal < kPodsMax; ++ordinal) {
         const kube::ObjectKey key{"Pod", set.name_space(), set.name() + "-" + std::to_string(ordinal)};
         const bool is_wanted = ordinal < set.number_at({"spec", "replicas"});
-        if (!is_wanted && lives_.contains(key.name)) static_cast<void>(store->remove(key, "").has_value());
+        if (!is_wanted && lives_.contains(key.name)) scale_down(lives_.at(key.name));
         bool has_served = false;
         if (lives_.contains(key.name) && !store->get(key)) has_served = end(lives_.extract(key.name).mapped());
         if (is_wanted && !lives_.contains(key.name)) create(set, key, ordinal);

@@ -22,6 +22,7 @@ struct Crash {
   int64_t at_ms = 0;
   std::string cause;
   bool is_from_outside = false;  // a signal that a person or a chaos test may have sent; never an OOM kill
+  int64_t ran_ms = -1;           // how long the process had run; -1: unknown
 };
 
 // What keeps a pod from being ready, as far as its template can be the cause.

@@ -141,6 +141,11 @@ void FakeClusterAdmin::start_broker(int32_t id, bool in_sync) {
   if (in_sync) sync(id);
 }
 
+void FakeClusterAdmin::set_rack(int32_t id, std::string rack) {
+  MutexLock lock(mutex_);
+  brokers_.at(id).rack = std::move(rack);
+}
+
 void FakeClusterAdmin::stop_broker(int32_t id) {
   MutexLock lock(mutex_);
   const auto found = brokers_.find(id);

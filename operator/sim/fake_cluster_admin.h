@@ -31,6 +31,7 @@ class FakeClusterAdmin {
   // Ends the broker's process; the controller notices at once.
   void stop_broker(int32_t id);
   void sync(int32_t id);
+  void set_rack(int32_t id, std::string rack);  // of a registered broker; it does not affect where replicas go
   // Puts the replicas of partition i on the registered brokers i, i + 1, …. Existing partitions stay unchanged.
   void put_topic(const std::string& name, int32_t partitions, int32_t replicas, int32_t min_insync);
   void remove_topic(const std::string& name);
@@ -78,6 +79,7 @@ class FakeClusterAdmin {
   struct Broker {
     int64_t epoch = 0;
     bool fenced = true;
+    std::string rack;
     std::optional<metadata::StopPermit> permit;
     std::optional<metadata::DecommissionProgress> decommission;
   };

@@ -169,6 +169,7 @@ metadata::DecommissionProgress FakeClusterAdmin::progress(int32_t id,
 metadata::BrokerReport FakeClusterAdmin::broker_state(int32_t id, const Broker& broker) const {
   metadata::BrokerReport result{.id = BrokerId(id), .epoch = broker.epoch, .fenced = broker.fenced};
   result.directory_id = Uuid::from_random(1, static_cast<uint64_t>(id) + 1);
+  result.rack = broker.rack;
   result.rpc = {"127.0.0.1", rpc_port(id)};
   result.listeners = {{"plain", "127.0.0.1", static_cast<uint16_t>(9092 + id)}};
   result.load.cpu_permille = cpu_permille_;

@@ -12,6 +12,7 @@
 #include "operator/kube/kinds.h"
 #include "operator/kube/text_hash.h"
 #include "operator/plan/cluster_plan.h"
+#include "operator/plan/standing.h"
 
 namespace millrace::controller {
 
@@ -215,6 +216,17 @@ class Driver {
     return false;
   }
 
+  // A resource that waits for a stalled cluster or group of workers needs the user as well.
+  void inherit_stall(plan::Condition& ready) const {
+    if (!kind_.parent_of || ready.status == plan::ConditionStatus::yes || ready.needs_user) return;
+    const std::optional<kube::Object> parent = services_.cache.get(kind_.parent_of(pass_.object));
+    if (!parent || parent->condition(plan::kStalled) == nullptr) return;
+    const std::string available = parent->condition_text(plan::kAvailable, "status");
+    const bool serves = available.empty() ? parent->number_at({"status", "readyReplicas"}) > 0 : available == "True";
+    ready.needs_user = !serves || ready.reason == "WaitingForBrokers";
+    if (ready.needs_user) ready.message += "; " + parent->key().to_string() + " is stalled, and its status says why";
+  }
+
   Result<milliseconds> conclude(Plan plan) {
     const kube::Object before = pass_.object;
     if (ends_deletion(plan) || plan.has_finalizer == false) TRY(set_finalizer(false));
@@ -222,6 +234,7 @@ class Driver {
     if (!plan.conditions.empty() && !is_in_grace(plan.conditions.front())) {
       for (plan::Condition& condition : plan.conditions) condition.message = shortened(condition.message, 8000);
       if (kind_.parent_of && plan.conditions.front().needs_user) note_if_new(before, plan.conditions.front(), plan);
+      inherit_stall(plan.conditions.front());
       Json fields = plan.status ? plan.status->json() : pass_.object.json().value("status", Json::object());
       if (!plan.status && kind_.initial_status) kind_.initial_status(pass_.object, fields);
       TRY_ASSIGN(pass_.object, write_status(kube_, pass_.object,

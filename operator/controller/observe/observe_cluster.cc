@@ -88,7 +88,9 @@ std::string trouble_of(const kube::Object& pod) {
     return lacks_node(pod) ? "no node can run the pod: " + pod.condition_text("PodScheduled", "message")
                            : pod.text_at({"status", "message"});
   }
-  const Json& container = containers[0];
+  // Kubernetes sorts the containers by name, so a sidecar may come first.
+  const auto unready = std::ranges::find_if(containers, [](const Json& one) { return !one.value("ready", false); });
+  const Json& container = unready == containers.end() ? containers[0] : *unready;
   const Json now = container.value("state", Json::object());
   // CrashLoopBackOff only says that the container waits for its next start. Its last end gives the reason.
   std::string waiting = why_waiting(now);
@@ -126,7 +128,8 @@ std::optional<plan::Crash> crash_of(const kube::Object& pod, const kube::Object&
     cause.resize(kCauseBytesMax);
     while (!cause.empty() && static_cast<unsigned char>(cause.back()) >= 0x80) cause.pop_back();  // no half character
   }
-  return plan::Crash{.at_ms = *at, .cause = std::move(cause), .is_from_outside = is_signalled && reason != "OOMKilled"};
+  const std::optional<Timestamp> start = kube::time_of(container.text_at({state, "terminated", "startedAt"}));
+  return plan::Crash{*at, std::move(cause), is_signalled && reason != "OOMKilled", start ? *at - *start : -1};
 }
 
 // The pod of a node that has gone silent is not ready either, but its containers keep their last state.
@@ -153,6 +156,7 @@ plan::Obstacle obstacle_of(const kube::Object& pod, const kube::Object& containe
 void add_health(const kube::Object& pod, plan::PodFacts& facts) {
   const kube::Object container = broker_container(pod);
   facts.restarts = container.number_at({"restartCount"});
+  facts.has_ended = facts.restarts > 0 && !container.has({"state", "running"});
   facts.crash = crash_of(pod, container);
   facts.obstacle = obstacle_of(pod, container);
   const std::string changed = pod.condition_text("Ready", "lastTransitionTime");
@@ -282,8 +286,6 @@ plan::PodFacts facts_of_pod(const kube::Object& pod) {
   facts.reads_shared_config = pod.annotation(desired::kConfigPrefix).empty();
   facts.trouble = trouble_of(pod);
   add_health(pod, facts);
-  const Json containers = pod.json().value("/status/containerStatuses"_json_pointer, Json::array());
-  facts.has_ended = facts.restarts > 0 && !containers.empty() && !containers[0]["state"].contains("running");
   const Json ports = Json::parse(pod.annotation(kLocalPorts), nullptr, false);
   if (ports.is_object()) {
     for (const auto& [name, port] : ports.items()) {

@@ -56,6 +56,12 @@ bool is_stuck(const PodFacts& pod, const ClusterObserved& observed) {
   if (pod.obstacle == Obstacle::no_node || pod.obstacle == Obstacle::refused) {
     return has_lasted(pod.since_ms, kRefusalMax, observed);
   }
+  // A broker may also become ready between its crashes.
+  constexpr int64_t kRestartsMin = 5, kShortRunMs = 120'000;
+  if (pod.restarts >= kRestartsMin && pod.crash && !pod.crash->is_from_outside && pod.crash->ran_ms >= 0 &&
+      pod.crash->ran_ms < kShortRunMs && !has_lasted(pod.crash->at_ms, kCrashLoopMax, observed)) {
+    return true;
+  }
   if (keeps_crashing(pod, observed)) {
     return has_lasted(pod.unready_ms, pod.crash->is_from_outside ? kStartMax : kCrashLoopMax, observed);
   }

@@ -7,6 +7,7 @@
 #include "broker/base/strong_id.h"
 #include "operator/desired/names.h"
 #include "operator/desired/quorum.h"
+#include "operator/plan/cluster/broker_maintenance.h"
 #include "operator/plan/cluster/cluster_health.h"
 #include "operator/plan/cluster/restart_group.h"
 #include "operator/plan/cluster_data.h"
@@ -28,7 +29,7 @@ struct Source {
   }
 };
 
-constexpr int kWaits = 5;  // rank of pods that must not restart now
+constexpr int kWaits = 6;  // rank of pods that must not restart now
 
 bool lags(const metadata::BrokerReport& broker, const KafkaFacts& kafka) {
   return broker.out_of_sync() > 0 && has_lagging_replicas(kafka);
@@ -40,24 +41,26 @@ bool is_due(const PodFacts& pod, const std::string& wanted_hash, const ClusterOb
 
 // The lowest rank restarts first. Order: brokers that serve nobody, brokers that may have come back since they were
 // observed, the broker with our permit from an earlier pass or with replicas that lag, and the others. The controller
-// is last, because its restart needs an election.
-int rank_of(const PodFacts& pod, const std::string& holder, const Source& source, const ClusterObserved& observed) {
+// follows, because its restart needs an election. Demoted brokers are last: without load, they would prove no change.
+int rank_of(const PodFacts& pod, const api::KafkaCluster& cluster, const Source& source,
+            const ClusterObserved& observed) {
   const KafkaFacts& kafka = observed.kafka;
   if (source.is_waited_for_by(pod)) return kWaits;
   const metadata::BrokerReport* const broker = kafka.find(pod.ordinal);
   if (!pod.is_ready) return broker == nullptr || broker->fenced ? 0 : 1;
-  if (broker != nullptr && (broker->is_permitted_to(holder) || lags(*broker, kafka))) return 2;
+  if (broker != nullptr && (broker->is_permitted_to(permit_holder(cluster)) || lags(*broker, kafka))) return 2;
+  if (brokers_named_by(cluster, desired::kDemotedBrokers).contains(pod.ordinal)) return 5;
   return pod.ordinal == kafka.controller ? 4 : 3;
 }
 
-const PodFacts* next_outdated(const std::string& wanted_hash, const std::string& holder, const Source& source,
+const PodFacts* next_outdated(const std::string& wanted_hash, const api::KafkaCluster& cluster, const Source& source,
                               const RestartGroup& group, const ClusterObserved& observed) {
   const PodFacts* chosen = nullptr;
   int lowest = 0;
   for (const PodFacts& pod : observed.pods) {
     if (!is_due(pod, wanted_hash, observed) || pod.is_deleting || observed.going_claims.contains(pod.ordinal)) continue;
     const bool is_far = group.is_open() && !group.is_near(pod.ordinal, observed);
-    const int rank = 2 * rank_of(pod, holder, source, observed) + (is_far ? 1 : 0);
+    const int rank = 2 * rank_of(pod, cluster, source, observed) + (is_far ? 1 : 0);
     if (chosen != nullptr && rank >= lowest) continue;
     chosen = &pod;
     lowest = rank;
@@ -255,7 +258,7 @@ void plan_restart(const api::KafkaCluster& cluster, int32_t staying, const std::
   const std::string holder = permit_holder(cluster);
   const Source source{awaited_source(cluster, observed), cluster.object.annotation(desired::kLogFrom)};
   const RestartGroup group(cluster, wanted_hash, holder, observed);
-  const PodFacts* chosen = next_outdated(wanted_hash, holder, source, group, observed);
+  const PodFacts* chosen = next_outdated(wanted_hash, cluster, source, group, observed);
   if (chosen != nullptr && chosen->is_ready && is_pending_pod_leaving(staying, observed)) chosen = nullptr;
   const bool joins =
       chosen != nullptr && chosen->is_ready && group.is_open() && group.is_near(chosen->ordinal, observed);

@@ -16,9 +16,11 @@ constexpr int64_t kWatchMs = 60 * kMinuteMs;
 constexpr int64_t kOwnCrashesMin = 2, kCrashesOfOnePodMin = 3;
 
 // Whether the pod has the new template and its broker was healthy without it, or is new while the rollout is under way.
+// A change may be meant to repair other brokers. They count once they have served with it and the canary has passed.
 bool is_monitored(const PodFacts& pod, const RolloutRecord& record) {
+  const bool is_repaired = record.phase == RolloutPhase::updating && record.served.contains(pod.ordinal);
   return pod.template_hash == record.revision && !pod.is_held &&
-         (record.healthy.contains(pod.ordinal) || (record.is_new(pod.ordinal) && record.is_under_way()));
+         (record.healthy.contains(pod.ordinal) || is_repaired || (record.is_new(pod.ordinal) && record.is_under_way()));
 }
 
 bool lacks_quorum(const ClusterObserved& observed) { return !observed.kafka.is_certain() && observed.pods.size() >= 3; }
@@ -260,7 +262,7 @@ std::optional<RolloutRecord> begin_rollout(const Revision& next, const std::opti
     record.previous = present;
   }
   for (const PodFacts& pod : observed.pods) {
-    if (pod.is_ready) record.healthy.insert(pod.ordinal);
+    if (pod.is_ready || pod.is_held) record.healthy.insert(pod.ordinal);
   }
   if (!record.previous) return record;
   const bool is_new =
