@@ -52,7 +52,7 @@ PARTS = (
     part("steady", "throttled and paused brokers, of which none may be fenced"),
     part("packages", "the packages on a bare system, and the image under Testcontainers", needs_kubernetes=True),
     part("drills", "bad changes, a drain, the loss of a zone and a rollback", needs_kubernetes=True),
-    part("operator", "drills of Kafka Connect, and switches to a standby", needs_kubernetes=True),
+    part("operator", "an upgrade during a rollout, drills of Kafka Connect, and switches to a standby", needs_kubernetes=True),
     part("soak", "random disruptions of a cluster, a restart of ten brokers, and a short game day", needs_kubernetes=True),
     part("game-day", "all features together, with an upgrade and half an hour of faults", needs_kubernetes=True),
 )

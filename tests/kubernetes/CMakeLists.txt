@@ -1,9 +1,9 @@
 # Clusters on real Kubernetes, whichever KUBECONFIG names.
-foreach(images millrace connect dying old)
+foreach(images millrace connect dying old latest)
   millrace_test(images.${images} 3600 setup COMMAND ${DEBIAN_PYTHON} -B -m tests.kubernetes.images ${images})
   set_tests_properties(images.${images} PROPERTIES FIXTURES_SETUP images.${images})
 endforeach()
-set_tests_properties(images.connect images.dying images.old PROPERTIES FIXTURES_REQUIRED images.millrace)  # They share its base image.
+set_tests_properties(images.connect images.dying images.old images.latest PROPERTIES FIXTURES_REQUIRED images.millrace)  # They share its base image.
 
 # The tests of a group call share_operator() with the same values, and run side by side. Each other test has the cluster
 # to itself, because it stops nodes, the API server or the operator, or changes the installation.
@@ -46,6 +46,7 @@ python_test(soak 900 long-soak ENV MILLRACE_SEED=1 ${alone})
 python_test(soak 1800 long-soak AS long_soak ENV MILLRACE_SOAK_SECONDS=900 ${alone})
 python_test(game_day 1500 long-soak ENV MILLRACE_SEED=1 FIXTURES images.connect ${alone})
 python_test(drill 2700 long-drills FIXTURES images.dying ${alone})
+python_test(operator_upgrade 900 long-operator FIXTURES images.connect images.latest ${alone})
 python_test(connect_drill 2700 long-operator FIXTURES images.connect ${alone})
 python_test(connect_scaling 1500 long-operator FIXTURES images.connect ${alone})
 python_test(standby 1500 long-operator ${alone})

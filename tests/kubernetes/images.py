@@ -1,7 +1,7 @@
 #!/usr/bin/python3 -B
 """Builds images that tests need, and loads them into the nodes of Kubernetes and into the Docker engine.
 
-usage: python3 -m tests.kubernetes.images millrace | connect | dying | old
+usage: python3 -m tests.kubernetes.images millrace | connect | dying | old | latest
 
 MILLRACE_TEST_LOAD_IMAGE is a command that loads the archive in its last argument into all nodes. Without it, the nodes
 must have the images already. With MILLRACE_TEST_IMAGE, Millrace's own image is neither built nor loaded.
@@ -62,11 +62,12 @@ def provide(images: str, load: list[str]) -> None:
         connect_images.build_image("millrace:dying", Path(__file__).with_name("dying.Dockerfile").read_text(), {}, archive)
         run(*load, archive)
     else:
-        run(*load, old_release.image_archive())
-        await_report(old_release.IMAGE)
+        commit = old_release.COMMIT if images == "old" else old_release.LATEST
+        run(*load, old_release.image_archive(commit))
+        await_report(f"millrace:{commit}")
 
 
 if __name__ == "__main__":
-    if sys.argv[1:] not in (["millrace"], ["connect"], ["dying"], ["old"]):
+    if sys.argv[1:] not in (["millrace"], ["connect"], ["dying"], ["old"], ["latest"]):
         sys.exit(__doc__)
     provide(sys.argv[1], shlex.split(os.environ.get("MILLRACE_TEST_LOAD_IMAGE", "")))

@@ -114,12 +114,15 @@ def helm_lock() -> Iterator[None]:
         yield
 
 
+def helm(chart: object, image: str, *options: str) -> None:
+    repository, _, tag = image.rpartition(":")
+    run("helm", "upgrade", "--install", "millrace", chart, "--namespace", "millrace", "--create-namespace", "--wait", *options,
+        "--set", f"image.repository={repository},image.tag={tag}")
+
+
 def install_operator(**values):
     """Installs the operator like a user."""
-    repository, _, tag = IMAGE.rpartition(":")
-    settings = {"image.repository": repository, "image.tag": tag, **values}
-    run("helm", "upgrade", "--install", "millrace", TOP / "helm/millrace", "--namespace", "millrace", "--create-namespace", "--wait", "--timeout", "2m",
-        *(word for name, value in settings.items() for word in ("--set", f"{name}={value}")))
+    helm(TOP / "helm/millrace", IMAGE, "--timeout", "2m", *(word for name, value in values.items() for word in ("--set", f"{name}={value}")))
     # An operator of an earlier run may still use an older image with this name.
     kubectl("-n", "millrace", "rollout", "restart", "deploy/millrace")
     kubectl("-n", "millrace", "rollout", "status", "deploy/millrace", "--timeout=60s")

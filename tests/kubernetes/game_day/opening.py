@@ -4,7 +4,7 @@ import json
 import unittest
 
 from tests.kubernetes.connect_support import Json
-from tests.kubernetes.kubectl import IMAGE, TOP, condition, get, install_operator, run, share_operator
+from tests.kubernetes.kubectl import IMAGE, TOP, condition, get, helm, install_operator, share_operator
 
 from tests.kubernetes.game_day import manifests, old_release
 from tests.kubernetes.game_day.acts.act import ROLLOUT, writes_continue
@@ -18,12 +18,6 @@ BACKUP_RETENTION_MS = 180_000  # The KafkaCluster's field counts in hours.
 
 def has_old_image() -> bool:
     return all(old_release.IMAGE in json.dumps(node["status"].get("images")) for node in get("nodes"))
-
-
-def helm(chart: object, image: str, *options: str) -> None:
-    repository, _, tag = image.rpartition(":")
-    run("helm", "upgrade", "--install", "millrace", chart, "--namespace", "millrace", "--create-namespace", "--wait", *options,
-        "--set", f"image.repository={repository},image.tag={tag}")
 
 
 def install(is_short: bool) -> None:
