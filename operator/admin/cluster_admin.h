@@ -38,7 +38,6 @@ class ClusterAdmin {
   virtual Result<metadata::MayStopReply> may_stop(const metadata::MayStop& question) = 0;
   // Returns whether `holder` had the permit. Error: policy_violation if another holder has it.
   virtual Result<bool> release_permit(BrokerId node, const std::string& holder) = 0;
-  virtual Result<metadata::DrainLeadershipReply> drain_leadership(BrokerId node) = 0;
 
   // `moves_max` is the number of partitions that move at a time; 0: the default. describe() reports the progress.
   virtual Status decommission(BrokerId node, int32_t moves_max) = 0;

@@ -58,15 +58,12 @@ std::shared_ptr<grpc::Channel> channel_to(const io::Endpoint& at, const tls::Mat
       arguments);
 }
 
-Deadline Deadline::in(milliseconds time) {
-  return Deadline(gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_millis(time.count(), GPR_TIMESPAN)));
+Deadline deadline_in(milliseconds time) {
+  return gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_millis(time.count(), GPR_TIMESPAN));
 }
-milliseconds Deadline::left() const {
-  return milliseconds(gpr_time_to_millis(gpr_time_sub(at_, gpr_now(GPR_CLOCK_MONOTONIC))));
-}
-Deadline Deadline::but_within(milliseconds time) const {
-  const Deadline other = in(time);
-  return gpr_time_cmp(at_, other.at_) < 0 ? *this : other;
+
+bool has_time_left(Deadline deadline) {
+  return gpr_time_to_millis(gpr_time_sub(deadline, gpr_now(GPR_CLOCK_MONOTONIC))) > 0;
 }
 
 Errc told_as(Errc code) {
@@ -99,7 +96,7 @@ Error Failures::error() const {
 
 Attempt::Attempt(std::string cluster_id, Deadline deadline) : self_{.cluster_id = std::move(cluster_id)} {
   for (const auto& [name, value] : rpc::to_metadata(self_)) context_.AddMetadata(name, value);
-  context_.set_deadline(deadline.at());
+  context_.set_deadline(deadline);
 }
 
 std::optional<Failure> Attempt::failure(const grpc::Status& status, const io::Endpoint& at) const {

@@ -21,18 +21,11 @@ namespace millrace::admin {
 // Does not connect yet. Without keys, the channel has plain text.
 std::shared_ptr<grpc::Channel> channel_to(const io::Endpoint& at, const tls::Material* keys);
 
-// A deadline on the monotonic clock.
-class Deadline {
- public:
-  static Deadline in(std::chrono::milliseconds time);
-  std::chrono::milliseconds left() const;
-  Deadline but_within(std::chrono::milliseconds time) const;
-  gpr_timespec at() const { return at_; }
+using Deadline = gpr_timespec;  // on the monotonic clock
 
- private:
-  explicit Deadline(gpr_timespec at) : at_(at) {}
-  gpr_timespec at_;
-};
+Deadline deadline_in(std::chrono::milliseconds time);
+// Whether at least a millisecond is left.
+bool has_time_left(Deadline deadline);
 
 // Why an address did not serve a call, ordered by how much the failure says about the cluster. After each of these
 // failures the next address is asked. A rejection by the controller holds for the whole cluster.

@@ -50,10 +50,6 @@ class GrpcClusterAdmin final : public ClusterAdmin {
     TRY_ASSIGN(const auto reply, ask(&Stub::ReleasePermit, metadata::ReleasePermit{node, holder}));
     return reply.was_held();
   }
-  Result<metadata::DrainLeadershipReply> drain_leadership(BrokerId node) override {
-    TRY_ASSIGN(const auto reply, ask(&Stub::DrainLeadership, metadata::DrainLeadership{node}));
-    return rpc::decode(reply);
-  }
   Status decommission(BrokerId node, int32_t moves_max) override {
     TRY(ask(&Stub::Decommission, metadata::Decommission{node, moves_max}));
     return ok();
@@ -110,7 +106,7 @@ class GrpcClusterAdmin final : public ClusterAdmin {
   Result<Reply> ask(Method<Request, Reply> method, const Command& command, Failures* failures = nullptr) {
     Request request;
     rpc::encode(command, request);
-    const Deadline deadline = Deadline::in(options_.timeout);
+    const Deadline deadline = deadline_in(options_.timeout);
     TRY(ask_for_cluster_id(deadline));
     Failures own;
     return walk<Reply>(method, request, deadline, failures == nullptr ? own : *failures);
@@ -122,11 +118,11 @@ class GrpcClusterAdmin final : public ClusterAdmin {
     for (size_t i = 0; i < brokers_.size(); ++i) {
       const size_t at = (first + i) % brokers_.size();
       const Broker& broker = brokers_[at];
-      if (deadline.left() <= milliseconds(0)) {
+      if (!has_time_left(deadline)) {
         failures.add(broker.at, not_asked());
         continue;
       }
-      Attempt attempt(cluster_id(), deadline.but_within(options_.attempt_timeout));
+      Attempt attempt(cluster_id(), gpr_time_min(deadline, deadline_in(options_.attempt_timeout)));
       Reply reply;
       const grpc::Status status = ((*broker.stub).*method)(attempt.context(), request, &reply);
       const std::optional<Failure> failure = attempt.failure(status, broker.at);
@@ -206,7 +202,7 @@ class OverlappingCalls {
 };
 
 Result<metadata::ClusterReport> GrpcClusterAdmin::describe() {
-  const Deadline deadline = Deadline::in(options_.timeout);
+  const Deadline deadline = deadline_in(options_.timeout);
   TRY(ask_for_cluster_id(deadline));
   const size_t first = first_.load(std::memory_order_relaxed);
   const auto place = [&](size_t turn) { return (first + turn) % brokers_.size(); };
@@ -214,9 +210,9 @@ Result<metadata::ClusterReport> GrpcClusterAdmin::describe() {
   Failures failures;
   OverlappingCalls<v1::DescribeClusterRequest, v1::ClusterReport> calls;
   for (;;) {
-    if (calls.begun().size() < brokers_.size() && deadline.left() > milliseconds(0)) {
+    if (calls.begun().size() < brokers_.size() && has_time_left(deadline)) {
       const size_t at = place(calls.begun().size());
-      auto& call = calls.add(at, cluster_id(), deadline.but_within(options_.attempt_timeout));
+      auto& call = calls.add(at, cluster_id(), gpr_time_min(deadline, deadline_in(options_.attempt_timeout)));
       brokers_[at].stub->async()->DescribeCluster(call.attempt.context(), &call.request, &call.reply,
                                                   calls.ending_of(call));
     }
@@ -242,7 +238,7 @@ Result<metadata::ClusterReport> GrpcClusterAdmin::describe() {
 
 std::vector<Result<rpc::BrokerSelf>> GrpcClusterAdmin::ask_each() {
   const std::string known = cluster_id();
-  const Deadline deadline = Deadline::in(std::min(options_.timeout, options_.attempt_timeout));
+  const Deadline deadline = deadline_in(std::min(options_.timeout, options_.attempt_timeout));
   OverlappingCalls<v1::DescribeBrokerRequest, v1::BrokerSelf> calls;
   for (size_t i = 0; i < brokers_.size(); ++i) {
     auto& call = calls.add(i, known, deadline);
@@ -250,26 +246,20 @@ std::vector<Result<rpc::BrokerSelf>> GrpcClusterAdmin::ask_each() {
                                               calls.ending_of(call));
   }
   while (calls.is_waiting()) calls.next(kNextBrokerAfter);
+  const auto answer_of = [&](const auto& call) -> Result<rpc::BrokerSelf> {
+    if (const auto failure = call.attempt.failure(call.status, brokers_[call.at].at)) {
+      return Error{told_as(failure->why.code), failure->why.context};
+    }
+    TRY_ASSIGN(rpc::BrokerSelf self, rpc::decode(call.reply));
+    const std::string cluster = learn(self.cluster_id);
+    if (cluster == self.cluster_id) return self;
+    return Error{Errc::cluster_mismatch, "broker " + std::to_string(self.id.value()) + " belongs to cluster " +
+                                             self.cluster_id + ", but other brokers belong to cluster " + cluster};
+  };
   std::vector<Result<rpc::BrokerSelf>> answers;
   for (const auto& call : calls.begun()) {
-    const io::Endpoint& at = brokers_[call.at].at;
-    if (const auto failure = call.attempt.failure(call.status, at)) {
-      answers.emplace_back(Error{told_as(failure->why.code), at.to_string() + ": " + failure->why.context});
-      continue;
-    }
-    Result<rpc::BrokerSelf> self = rpc::decode(call.reply);
-    if (!self) {
-      answers.emplace_back(Error{self.error().code, at.to_string() + ": " + self.error().context});
-      continue;
-    }
-    if (const std::string cluster = learn(self->cluster_id); cluster != self->cluster_id) {
-      answers.emplace_back(Error{Errc::cluster_mismatch, at.to_string() + ": broker " +
-                                                             std::to_string(self->id.value()) + " belongs to cluster " +
-                                                             self->cluster_id +
-                                                             ", but other brokers belong to cluster " + cluster});
-      continue;
-    }
-    answers.emplace_back(std::move(self));
+    Result<rpc::BrokerSelf>& answer = answers.emplace_back(answer_of(call));
+    if (!answer) answer.error().context.insert(0, brokers_[call.at].at.to_string() + ": ");
   }
   return answers;
 }

@@ -32,7 +32,7 @@ std::unique_ptr<ClusterAdmin> client(std::vector<io::Endpoint> brokers, const st
   EXPECT_TRUE(made);
   return std::move(*made);
 }
-metadata::DrainLeadershipReply drained(int32_t moved) { return {.moved = moved}; }
+metadata::MovePlan with_moves_left(int32_t left) { return {.left = left}; }
 
 // During the first connections, ThreadSanitizer loads symbols to match its suppressions. On a busy machine, that takes
 // longer than the client waits for a connection.
@@ -40,8 +40,8 @@ class WarmUp final : public testing::Environment {
   void SetUp() override {
     for (int round = 0; round < 5; ++round) {
       PlayedBroker broker;
-      broker.answer(ControllerAnswer(drained(1)));
-      (void)client({dead_address(), broker.at()})->drain_leadership(BrokerId{1});
+      broker.answer(ControllerAnswer(with_moves_left(1)));
+      (void)client({dead_address(), broker.at()})->rebalance(1);
     }
   }
 };
@@ -90,18 +90,6 @@ TEST(GrpcClusterAdmin, releases_a_permit_and_hears_whether_it_was_held) {
     EXPECT_EQ(*admin->release_permit(BrokerId{1}, "me"), held);
     EXPECT_EQ(*admin->cancel_decommission(BrokerId{1}), held);
   }
-}
-
-TEST(GrpcClusterAdmin, drains_leadership) {
-  PlayedBroker broker;
-  broker.answer(ControllerAnswer(metadata::DrainLeadershipReply{4, 2, {{"t", PartitionIndex{1}}}, true}));
-  const auto outcome = client({broker.at()})->drain_leadership(BrokerId{3});
-  ASSERT_TRUE(outcome);
-  EXPECT_EQ(outcome->moved, 4);
-  EXPECT_EQ(outcome->left, 2);
-  EXPECT_EQ(outcome->first_left.at(0).to_string(), "t-1");
-  EXPECT_TRUE(outcome->more);
-  EXPECT_EQ(std::get<metadata::DrainLeadership>(broker.calls().at(0)).node, BrokerId{3});
 }
 
 TEST(GrpcClusterAdmin, moves_replicas_and_plans_to) {
@@ -191,17 +179,17 @@ TEST(GrpcClusterAdmin, the_controllers_refusal_is_the_callers_and_nobody_else_is
 
 TEST(GrpcClusterAdmin, an_address_where_nobody_is_costs_nothing_but_the_next_one) {
   PlayedBroker broker;
-  broker.answer(ControllerAnswer(drained(1)));
+  broker.answer(ControllerAnswer(with_moves_left(1)));
   const auto admin = client({dead_address(), broker.at()});
-  ASSERT_TRUE(admin->drain_leadership(BrokerId{1}));
-  ASSERT_TRUE(admin->drain_leadership(BrokerId{1}));
+  ASSERT_TRUE(admin->rebalance(1));
+  ASSERT_TRUE(admin->rebalance(1));
   EXPECT_EQ(broker.calls().size(), 2u);
 }
 
 TEST(GrpcClusterAdmin, an_address_of_another_cluster_is_passed_over) {
   PlayedBroker foreign(1, "d"), broker(1, "c");
-  broker.answer(ControllerAnswer(drained(1)));
-  ASSERT_TRUE(client({foreign.at(), broker.at()})->drain_leadership(BrokerId{1}));
+  broker.answer(ControllerAnswer(with_moves_left(1)));
+  ASSERT_TRUE(client({foreign.at(), broker.at()})->rebalance(1));
   EXPECT_TRUE(foreign.calls().empty());
 }
 
@@ -231,8 +219,8 @@ struct Impostor final : rpc::v1::ClusterAdmin::Service {
     server = builder.BuildAndStart();
   }
   ~Impostor() override { server->Shutdown(); }
-  grpc::Status DrainLeadership(grpc::ServerContext* context, const rpc::v1::DrainLeadershipRequest*,
-                               rpc::v1::DrainLeadershipReply*) override {
+  grpc::Status Rebalance(grpc::ServerContext* context, const rpc::v1::RebalanceRequest*,
+                         rpc::v1::MovesReply*) override {
     for (const auto& [name, value] : metadata) context->AddInitialMetadata(name, value);
     return grpc::Status::OK;
   }
@@ -246,19 +234,19 @@ struct Impostor final : rpc::v1::ClusterAdmin::Service {
 TEST(GrpcClusterAdmin, an_answer_is_believed_only_of_who_says_that_it_belongs_to_the_cluster) {
   Impostor nobody({}), foreign(to_metadata(rpc::Identity{.cluster_id = "d", .node = BrokerId{1}}));
   Impostor good(to_metadata(rpc::Identity{.cluster_id = "c", .node = BrokerId{1}}));
-  EXPECT_EQ(client({nobody.at()})->drain_leadership(BrokerId{1}).error().code, Errc::unsupported_version);
-  EXPECT_EQ(client({foreign.at()})->drain_leadership(BrokerId{1}).error().code, Errc::cluster_mismatch);
-  EXPECT_TRUE(client({nobody.at(), foreign.at(), good.at()})->drain_leadership(BrokerId{1}));
-  EXPECT_EQ(client({good.at()})->rebalance(0).error().code, Errc::unsupported_version) << "it does not serve that";
+  EXPECT_EQ(client({nobody.at()})->rebalance(1).error().code, Errc::unsupported_version);
+  EXPECT_EQ(client({foreign.at()})->rebalance(1).error().code, Errc::cluster_mismatch);
+  EXPECT_TRUE(client({nobody.at(), foreign.at(), good.at()})->rebalance(1));
+  EXPECT_EQ(client({good.at()})->plan_rebalance().error().code, Errc::unsupported_version) << "it does not serve that";
 }
 
 TEST(GrpcClusterAdmin, a_broker_that_reaches_no_controller_is_passed_over) {
   PlayedBroker isolated(1), broker(2);
   isolated.answer(Result<ControllerAnswer>(kNoController));
-  broker.answer(ControllerAnswer(drained(6)));
+  broker.answer(ControllerAnswer(with_moves_left(6)));
   const auto admin = client({isolated.at(), broker.at()});
-  EXPECT_EQ(admin->drain_leadership(BrokerId{1})->moved, 6);
-  EXPECT_EQ(admin->drain_leadership(BrokerId{1})->moved, 6);
+  EXPECT_EQ(admin->rebalance(1)->left, 6);
+  EXPECT_EQ(admin->rebalance(1)->left, 6);
   EXPECT_EQ(isolated.calls().size(), 1u) << "the address that served last comes first";
 }
 
@@ -268,11 +256,11 @@ TEST(GrpcClusterAdmin, with_no_controller_anywhere_a_change_times_out_and_a_desc
   first.have_seen({.cluster_id = "c", .applied = Offset{11}});
   second.have_seen({.cluster_id = "c", .applied = Offset{22}});
   const auto admin = client({first.at(), second.at(), dead_address()});
-  const auto drain = admin->drain_leadership(BrokerId{1});
-  ASSERT_FALSE(drain);
-  EXPECT_EQ(drain.error().code, Errc::timed_out);
-  EXPECT_NE(drain.error().context.find(second.at().to_string() + ": controller: no broker leads"), std::string::npos)
-      << drain.error().context;
+  const auto step = admin->rebalance(1);
+  ASSERT_FALSE(step);
+  EXPECT_EQ(step.error().code, Errc::timed_out);
+  EXPECT_NE(step.error().context.find(second.at().to_string() + ": controller: no broker leads"), std::string::npos)
+      << step.error().context;
   const auto state = admin->describe();
   ASSERT_TRUE(state);
   EXPECT_EQ(state->no_controller, "controller: no broker leads the metadata quorum: timed out");
@@ -284,19 +272,19 @@ TEST(GrpcClusterAdmin, with_no_controller_anywhere_a_change_times_out_and_a_desc
 
 TEST(GrpcClusterAdmin, an_address_that_does_not_answer_in_time_is_passed_over) {
   PlayedBroker silent(1), broker(2);
-  broker.answer(ControllerAnswer(drained(6)));
+  broker.answer(ControllerAnswer(with_moves_left(6)));
   const auto admin = client({silent.at(), broker.at()}, "c", seconds(30), seconds(1));
-  EXPECT_EQ(admin->drain_leadership(BrokerId{1})->moved, 6);
+  EXPECT_EQ(admin->rebalance(1)->left, 6);
 }
 
 TEST(GrpcClusterAdmin, a_call_ends_with_its_time_though_addresses_are_left) {
   PlayedBroker silent(1), other(2);
   const auto admin = client({silent.at(), other.at()}, "c", milliseconds(100), seconds(30));
-  const auto drain = admin->drain_leadership(BrokerId{1});
-  ASSERT_FALSE(drain);
-  EXPECT_EQ(drain.error().code, Errc::timed_out);
-  EXPECT_NE(drain.error().context.find("the time ran out before this broker was asked"), std::string::npos)
-      << drain.error().context;
+  const auto step = admin->rebalance(1);
+  ASSERT_FALSE(step);
+  EXPECT_EQ(step.error().code, Errc::timed_out);
+  EXPECT_NE(step.error().context.find("the time ran out before this broker was asked"), std::string::npos)
+      << step.error().context;
   EXPECT_TRUE(other.calls().empty());
 }
 
@@ -311,12 +299,12 @@ TEST(GrpcClusterAdmin, a_broker_that_was_forgotten_without_a_word_is_not_missed)
 
 TEST(GrpcClusterAdmin, who_does_not_know_the_cluster_takes_that_of_the_first_broker_that_answers) {
   PlayedBroker first(1, "d"), second(2, "c");
-  first.answer(ControllerAnswer(drained(1)));
-  second.answer(ControllerAnswer(drained(2)));
+  first.answer(ControllerAnswer(with_moves_left(1)));
+  second.answer(ControllerAnswer(with_moves_left(2)));
   const auto admin = client({dead_address(), first.at(), second.at()}, "");
-  EXPECT_EQ(admin->drain_leadership(BrokerId{1})->moved, 1);
+  EXPECT_EQ(admin->rebalance(1)->left, 1);
   first.stop();
-  EXPECT_EQ(admin->drain_leadership(BrokerId{1}).error().code, Errc::cluster_mismatch) << "and stays with it";
+  EXPECT_EQ(admin->rebalance(1).error().code, Errc::cluster_mismatch) << "and stays with it";
 }
 
 TEST(GrpcClusterAdmin, nobody_there_is_a_refused_connection) {
@@ -377,11 +365,11 @@ TEST(GrpcClusterAdmin, each_broker_tells_what_it_knows_itself_in_the_order_of_th
 
 TEST(GrpcClusterAdmin, several_callers_share_a_client) {
   PlayedBroker broker;
-  broker.answer(ControllerAnswer(drained(1)));
+  broker.answer(ControllerAnswer(with_moves_left(1)));
   const auto admin = client({broker.at()}, "");
-  std::vector<std::future<Result<metadata::DrainLeadershipReply>>> calls;
+  std::vector<std::future<Result<metadata::MovePlan>>> calls;
   for (int i = 0; i < 8; ++i) {
-    calls.push_back(std::async(std::launch::async, [&] { return admin->drain_leadership(BrokerId{1}); }));
+    calls.push_back(std::async(std::launch::async, [&] { return admin->rebalance(1); }));
   }
   for (auto& call : calls) EXPECT_TRUE(call.get());
 }

@@ -50,14 +50,6 @@ class FakeClusterAdmin::FakeClient final : public ClusterAdmin {
     return held.has_value();
   }
 
-  Result<metadata::DrainLeadershipReply> drain_leadership(BrokerId node) override {
-    MutexLock lock(cluster_.mutex_);
-    TRY(cluster_.begin_change("drain_leadership"));
-    TRY(cluster_.find(node.value()));
-    TRY(cluster_.end_change("drain_leadership", "drain " + std::to_string(node.value())));
-    return metadata::DrainLeadershipReply{};
-  }
-
   Status decommission(BrokerId node, int32_t moves_max) override {
     MutexLock lock(cluster_.mutex_);
     TRY(cluster_.begin_change("decommission"));

@@ -67,9 +67,6 @@ class SimAdmin final : public admin::ClusterAdmin {
   Result<bool> release_permit(BrokerId node, const std::string& holder) override {
     return was_so(ask<control::WasSo, v1::ReleasePermitRequest>(metadata::ReleasePermit{node, holder}));
   }
-  Result<metadata::DrainLeadershipReply> drain_leadership(BrokerId node) override {
-    return ask<metadata::DrainLeadershipReply, v1::DrainLeadershipRequest>(metadata::DrainLeadership{node});
-  }
   Status decommission(BrokerId node, int32_t moves_max) override {
     return ask<Unit, v1::DecommissionRequest>(metadata::Decommission{node, moves_max});
   }
