@@ -30,31 +30,25 @@ bool is_secret_key(std::string_view key) {
 size_t check_secret_values(const std::string& at, const kube::Json& values, std::vector<Problem>& problems) {
   size_t bytes = 0;
   for (const auto& [key, value] : values.items()) {
+    const std::string below = std::string(at).append("/").append(key);
     // A typing error such as {password:hunter2} or {password: a,b} turns a value into a key, so these name no key.
     if (!is_secret_key(key)) {
       problems.push_back({at, "has an invalid key; a key consists of at most 253 letters, digits, '-', '_' and '.'"});
-      continue;
-    }
-    if (value.is_null()) {
+    } else if (value.is_null()) {
       problems.push_back({at, "has a key without a value; put each value in quotes"});
-      continue;
-    }
-    const std::string below = std::string(at).append("/").append(key);
-    if (!value.is_string()) {
+    } else if (!value.is_string()) {
       problems.push_back({below, "must be a string; put it in quotes"});
-      continue;
+    } else if (at == "/stringData") {
+      bytes += value.get_ref<const std::string&>().size();
+    } else {
+      std::string text = value.get<std::string>();
+      std::erase_if(text, [](char c) { return c == '\n' || c == '\r'; });
+      const size_t digits = text.find_last_not_of('=') + 1;
+      if (text.size() % 4 != 0 || text.size() - digits > 2 || !is_alphanumeric(text.substr(0, digits), "+/")) {
+        problems.push_back({below, "is not base64; use stringData for plain text"});
+      }
+      bytes += digits * 3 / 4;
     }
-    std::string text = value.get<std::string>();
-    if (at == "/stringData") {
-      bytes += text.size();
-      continue;
-    }
-    std::erase_if(text, [](char c) { return c == '\n' || c == '\r'; });
-    const size_t digits = text.find_last_not_of('=') + 1;
-    if (text.size() % 4 != 0 || text.size() - digits > 2 || !is_alphanumeric(text.substr(0, digits), "+/")) {
-      problems.push_back({below, "is not base64; use stringData for plain text"});
-    }
-    bytes += digits * 3 / 4;
   }
   return bytes;
 }

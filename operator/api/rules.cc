@@ -7,6 +7,7 @@
 
 #include "broker/base/printable.h"
 #include "broker/base/strings.h"
+#include "broker/base/url.h"
 #include "operator/api/typed.h"
 #include "operator/kube/kinds.h"
 #include "operator/kube/time.h"
@@ -20,18 +21,8 @@ constexpr size_t kMirrorNameMax = 63;
 constexpr size_t kNameMax = 253;
 
 bool is_dns_name(const std::string& name, bool dots) {
-  const auto alphanumeric = [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); };
-  if (name.empty() || name.size() > kNameMax || !alphanumeric(name.front()) || !alphanumeric(name.back())) return false;
-  for (const char c : name) {
-    if (!alphanumeric(c) && c != '-' && (c != '.' || !dots)) return false;
-  }
-  return true;
-}
-
-// `name` must satisfy is_dns_name().
-bool is_service_name(const std::string& name) {
-  const bool begins_with_digit = !name.empty() && name.front() >= '0' && name.front() <= '9';
-  return !begins_with_digit && name.find('.') == std::string::npos;
+  return !name.empty() && name.size() <= kNameMax && is_alphanumeric(name, dots ? "-." : "-") &&
+         to_lower(name) == name && trim(name, "-.") == name;
 }
 
 void check_object_storage(const ObjectStorage& storage, std::vector<Problem>& problems) {
@@ -70,7 +61,7 @@ void check_name_for_services(const kube::Object& after, std::vector<Problem>& pr
     problems.push_back(
         {"/metadata/name", "must have at most 40 characters, because the names of pods and Services contain it"});
   }
-  if (!is_service_name(after.name())) {
+  if (after.name().find_first_of("0123456789") == 0 || after.name().find('.') != std::string::npos) {
     problems.push_back(
         {"/metadata/name", "must begin with a letter and contain no dot, because the names of Services contain it"});
   }

@@ -1,5 +1,6 @@
 #include "operator/api/schema.h"
 
+#include <algorithm>
 #include <map>
 #include <nlohmann/json.hpp>
 #include <regex>
@@ -78,12 +79,9 @@ class Checker {
   void report(const std::string& at, std::string message) { problems_.push_back({at, std::move(message)}); }
 
   void check_enum(const Json& value, const Json& allowed, const std::string& at) {
-    std::string words;
-    for (const Json& one : allowed) {
-      if (one == value) return;
-      words += (words.empty() ? "" : ", ") + (one.is_string() ? one.get<std::string>() : one.dump());
-    }
-    report(at, "must be one of " + words);
+    const auto word = [](const Json& one) { return one.is_string() ? one.get<std::string>() : one.dump(); };
+    if (std::count(allowed.begin(), allowed.end(), value) == 0)
+      report(at, "must be one of " + join(allowed, ", ", word));
   }
 
   void check_object_fields(const Json& value, const Json& schema, const std::string& at) {
@@ -195,16 +193,13 @@ Status check_object(const kube::Object& after, const kube::Object* before) {
 
 std::string words_of(std::string_view pointer) {
   std::string result;
-  while (!pointer.empty()) {
-    pointer.remove_prefix(1);
-    const size_t end = std::min(pointer.find('/'), pointer.size());
-    const std::string_view name = pointer.substr(0, end);
+  if (pointer.empty()) return result;
+  for (const std::string_view name : split(pointer.substr(1), '/')) {
     if (!name.empty() && name.find_first_not_of("0123456789") == std::string_view::npos) {
       result += "[" + std::string(name) + "]";
     } else {
       result += (result.empty() ? "" : ".") + std::string(name);
     }
-    pointer.remove_prefix(end);
   }
   return result;
 }

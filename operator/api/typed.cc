@@ -22,11 +22,6 @@ class Reader {
     if (found != object_.end() && !found->is_null()) read(*found, member);
   }
 
- private:
-  static void read(const Json& value, bool& into) { into = value.get<bool>(); }
-  static void read(const Json& value, int32_t& into) { into = value.get<int32_t>(); }
-  static void read(const Json& value, int64_t& into) { into = value.get<int64_t>(); }
-  static void read(const Json& value, uint16_t& into) { into = value.get<uint16_t>(); }
   static void read(const Json& value, std::string& into) { into = value.get<std::string>(); }
   static void read(const Json& value, IntOrString& into) {
     into.text = value.is_string() ? value.get<std::string>() : value.dump();
@@ -46,11 +41,17 @@ class Reader {
   static void read(const Json& value, std::vector<T>& into) {
     for (const Json& one : value) read(one, into.emplace_back());
   }
-  template <class Struct>
-  static void read(const Json& value, Struct& into) {
-    Reader reader(value);
-    visit_fields(reader, into);
+  template <class T>
+  static void read(const Json& value, T& into) {
+    if constexpr (std::is_arithmetic_v<T>) {
+      into = value.get<T>();
+    } else {
+      Reader reader(value);
+      visit_fields(reader, into);
+    }
   }
+
+ private:
   template <class Enum, size_t N>
   static Enum word(const Json& value, const std::array<std::string_view, N>& words) {
     const auto found = std::find(words.begin(), words.end(), value.get_ref<const std::string&>());
@@ -95,17 +96,11 @@ class Writer {
   Json object_ = Json::object();
 };
 
-template <class Spec>
-void read_members(const Json& spec, Spec& into) {
-  Reader reader(spec);
-  visit_fields(reader, into);
-}
-
 template <class Part>
 std::optional<Part> read_status(const Json& status) {
   Part part;
   try {
-    read_members(status, part);
+    Reader::read(status, part);
   } catch (const Json::type_error&) {  // unlike the specification, the status has not been validated
     return std::nullopt;
   }
@@ -119,14 +114,14 @@ std::optional<Part> status_part(const kube::Object& object, const char* name) {
 
 }  // namespace
 
-void read_spec(const Json& spec, KafkaClusterSpec& into) { read_members(spec, into); }
-void read_spec(const Json& spec, KafkaTopicSpec& into) { read_members(spec, into); }
-void read_spec(const Json& spec, KafkaUserSpec& into) { read_members(spec, into); }
-void read_spec(const Json& spec, KafkaGroupSpec& into) { read_members(spec, into); }
-void read_spec(const Json& spec, KafkaMirrorSpec& into) { read_members(spec, into); }
-void read_spec(const Json& spec, KafkaSchemaSpec& into) { read_members(spec, into); }
-void read_spec(const Json& spec, KafkaConnectSpec& into) { read_members(spec, into); }
-void read_spec(const Json& spec, KafkaConnectorSpec& into) { read_members(spec, into); }
+void read_spec(const Json& spec, KafkaClusterSpec& into) { Reader::read(spec, into); }
+void read_spec(const Json& spec, KafkaTopicSpec& into) { Reader::read(spec, into); }
+void read_spec(const Json& spec, KafkaUserSpec& into) { Reader::read(spec, into); }
+void read_spec(const Json& spec, KafkaGroupSpec& into) { Reader::read(spec, into); }
+void read_spec(const Json& spec, KafkaMirrorSpec& into) { Reader::read(spec, into); }
+void read_spec(const Json& spec, KafkaSchemaSpec& into) { Reader::read(spec, into); }
+void read_spec(const Json& spec, KafkaConnectSpec& into) { Reader::read(spec, into); }
+void read_spec(const Json& spec, KafkaConnectorSpec& into) { Reader::read(spec, into); }
 Json to_json(const KafkaClusterStatus& status) { return Writer::json_of(status); }
 Json to_json(const KafkaTopicStatus& status) { return Writer::json_of(status); }
 Json to_json(const KafkaUserStatus& status) { return Writer::json_of(status); }

@@ -28,15 +28,7 @@ struct YamlProblem {
 
 std::string escaped(std::string_view name) {  // JSON pointer, RFC 6901
   std::string result;
-  for (const char c : name) {
-    if (c == '~') {
-      result += "~0";
-    } else if (c == '/') {
-      result += "~1";
-    } else {
-      result += c;
-    }
-  }
+  for (const char c : name) result += c == '~' ? "~0" : c == '/' ? "~1" : std::string(1, c);
   return result;
 }
 
