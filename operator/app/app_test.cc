@@ -6,7 +6,7 @@
 
 #include "operator/app/http_endpoint.h"
 #include "operator/app/metrics_api.h"
-#include "operator/app/metrics_text.h"
+#include "operator/app/status_metrics.h"
 #include "operator/kube/http/certificates_test_support.h"
 #include "operator/lag/store_test_support.h"
 

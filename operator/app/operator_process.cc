@@ -10,9 +10,9 @@
 #include "broker/base/strings.h"
 #include "operator/app/logger.h"
 #include "operator/app/metrics_api.h"
-#include "operator/app/metrics_text.h"
 #include "operator/app/plugin.h"
 #include "operator/app/rights.h"
+#include "operator/app/status_metrics.h"
 
 namespace millrace::app {
 namespace {

@@ -1,7 +1,6 @@
 #include "operator/app/operator_runtime.h"
 
 #include "operator/admin/grpc_cluster_admin.h"
-#include "operator/app/metrics_text.h"
 #include "operator/app/status_metrics.h"
 #include "operator/connect/run/kinds.h"
 #include "operator/controller/kinds/kinds.h"

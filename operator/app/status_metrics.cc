@@ -1,17 +1,53 @@
 #include "operator/app/status_metrics.h"
 
 #include <algorithm>
+#include <limits>
 #include <nlohmann/json.hpp>
+#include <utility>
 #include <vector>
 
+#include <prometheus/metric_family.h>
+#include <prometheus/text_serializer.h>
+
+#include "broker/io/posix/process_usage.h"
 #include "operator/api/kafka_connector.h"
 #include "operator/app/metric_names.h"
-#include "operator/app/status_page.h"
 #include "operator/kube/time.h"
 #include "operator/lag/utilization.h"
 
 namespace millrace::app {
 namespace {
+
+using prometheus::MetricType;
+
+// Builds metrics in Prometheus' text format. Rows belong to the metric that was started last.
+class StatusPage {
+ public:
+  using Labels = std::vector<prometheus::ClientMetric::Label>;
+
+  void start(const MetricName& name, MetricType type = MetricType::Gauge) {
+    families_.push_back({std::string(name.name), std::string(name.help), type, {}});
+  }
+  prometheus::ClientMetric& row(double value, Labels labels) {
+    prometheus::ClientMetric& metric = families_.back().metric.emplace_back();
+    metric.label = std::move(labels);
+    metric.gauge.value = metric.counter.value = value;
+    return metric;
+  }
+  // Prometheus reserves the label `namespace` for the namespace of the operator's pod.
+  void row(double value, const kube::ObjectKey& resource, Labels labels) {
+    labels.insert(labels.begin(), {{"resource_namespace", resource.name_space}, {"name", resource.name}});
+    row(value, std::move(labels));
+  }
+  void single(const MetricName& name, double value, MetricType type = MetricType::Gauge) {
+    start(name, type);
+    row(value, {});
+  }
+  std::string text() const { return prometheus::TextSerializer().Serialize(families_); }
+
+ private:
+  std::vector<prometheus::MetricFamily> families_;
+};
 
 // Ready is Unknown until the operator has set it.
 void add_conditions(StatusPage& page, const kube::Object& resource) {
@@ -41,7 +77,7 @@ double last_crash_seconds(const kube::Object& cluster) {
 
 void add_clusters(StatusPage& page, const std::vector<kube::Object>& clusters, Timestamp now) {
   const auto field = [&](const MetricName& name, std::initializer_list<std::string_view> path,
-                         prometheus::MetricType type = prometheus::MetricType::Gauge) {
+                         MetricType type = MetricType::Gauge) {
     page.start(name, type);
     for (const kube::Object& cluster : clusters) {
       if (cluster.has(path)) page.row(static_cast<double>(cluster.number_at(path)), cluster.key(), {});
@@ -67,7 +103,7 @@ void add_clusters(StatusPage& page, const std::vector<kube::Object>& clusters, T
   }
   field(kBalancerMovesLeft, {"status", "balancing", "movesLeft"});
   field(kBalancerBytesLeft, {"status", "balancing", "bytesLeft"});
-  field(kBalancerMoves, {"status", "balancing", "completedMoves"}, prometheus::MetricType::Counter);
+  field(kBalancerMoves, {"status", "balancing", "completedMoves"}, MetricType::Counter);
 }
 
 std::vector<kube::Object> reported_resources(const std::vector<kube::Object>& all, std::string_view kind, size_t max) {
@@ -123,6 +159,36 @@ std::string connectors_metrics(const std::vector<kube::Object>& connectors) {
   return tasks.text() + failures.text() + restarts.text() + lags.text();
 }
 
+double count_of(const Counter& counter) { return static_cast<double>(counter.value()); }
+
+void add_histogram(StatusPage& page, const MetricName& name, const DurationHistogram& durations) {
+  page.start(name, MetricType::Histogram);
+  prometheus::ClientMetric& metric = page.row(0, {});
+  uint64_t count = 0;
+  for (size_t i = 0; i < DurationHistogram::kBucketCount; ++i) {
+    count += durations.bucket(i);
+    const bool last = i + 1 == DurationHistogram::kBucketCount;
+    metric.histogram.bucket.push_back(
+        {count, last ? std::numeric_limits<double>::infinity() : DurationHistogram::bound_seconds(i)});
+  }
+  metric.histogram.sample_count = count;
+  metric.histogram.sample_sum = static_cast<double>(durations.sum_ns()) * 1e-9;
+}
+
+void add_first_expiry(StatusPage& page, const std::vector<kube::Object>& users) {
+  const kube::Object* first = nullptr;
+  Timestamp first_ms = 0;
+  for (const kube::Object& user : users) {
+    const std::optional<Timestamp> expires_ms = kube::time_of(user.text_at({"status", "certificateExpires"}));
+    if (!expires_ms || (first != nullptr && first_ms <= *expires_ms)) continue;
+    first = &user;
+    first_ms = *expires_ms;
+  }
+  page.start(kUserCertificateExpiry);
+  if (first == nullptr) return;
+  page.row(static_cast<double>(first_ms) / 1000, {{"user_namespace", first->name_space()}, {"user", first->name()}});
+}
+
 }  // namespace
 
 std::string metrics_text(const controller::Cache& cache, Timestamp now, size_t resources_max) {
@@ -157,6 +223,42 @@ std::string metrics_text(const controller::Cache& cache, Timestamp now, size_t r
 std::string connect_metrics_text(const std::vector<kube::Object>& resources, size_t resources_max) {
   return workers_metrics(reported_resources(resources, "KafkaConnect", resources_max)) +
          connectors_metrics(reported_resources(resources, "KafkaConnector", resources_max));
+}
+
+std::string metrics_text(const controller::EngineMetrics& metrics, Duration oldest_pass,
+                         const std::vector<kube::Object>& users) {
+  StatusPage page;
+  page.start(kReconciliations, MetricType::Counter);
+  for (const char* const kind : kResourceKinds) {
+    const controller::EngineMetrics::Passes none;
+    const auto& counts = metrics.passes.contains(kind) ? metrics.passes.at(kind) : none;
+    page.row(count_of(counts.ok), {{"kind", kind}, {"outcome", "ok"}});
+    page.row(count_of(counts.failed), {{"kind", kind}, {"outcome", "failed"}});
+    page.row(count_of(counts.invalid), {{"kind", kind}, {"outcome", "invalid"}});
+  }
+  add_histogram(page, kReconcileSeconds, metrics.pass_duration);
+  page.single(kOldestPass, std::chrono::duration<double>(oldest_pass).count());
+  page.single(kQueueKeys, static_cast<double>(metrics.queue_keys.value()));
+  page.single(kQueueDropped, count_of(metrics.dropped_keys), MetricType::Counter);
+  add_first_expiry(page, users);
+  const io::posix::ProcessUsage usage = io::posix::process_usage();
+  page.single(kCpuSeconds, usage.cpu_seconds, MetricType::Counter);
+  page.single(kResidentBytes, static_cast<double>(usage.resident_bytes));
+  page.single(kOpenFiles, static_cast<double>(usage.open_files));
+  return page.text();
+}
+
+std::string metrics_text(const kube::http::ApiMetrics& metrics, bool leads) {
+  StatusPage page;
+  page.start(kApiCalls, MetricType::Counter);
+  page.row(count_of(metrics.reads), {{"kind", "read"}});
+  page.row(count_of(metrics.writes), {{"kind", "write"}});
+  page.single(kApiFailures, count_of(metrics.failures), MetricType::Counter);
+  page.start(kApiWatches, MetricType::Counter);
+  page.row(count_of(metrics.watches_resumed), {{"outcome", "resumed"}});
+  page.row(count_of(metrics.watches_lost), {{"outcome", "lost"}});
+  page.single(kLeader, leads ? 1 : 0);
+  return page.text();
 }
 
 }  // namespace millrace::app

@@ -4,7 +4,10 @@
 #include <string>
 #include <vector>
 
+#include "broker/base/clock.h"
 #include "operator/controller/engine/cache.h"
+#include "operator/controller/engine/engine.h"
+#include "operator/kube/http/api_client.h"
 
 namespace millrace::app {
 
@@ -19,5 +22,13 @@ std::string metrics_text(const controller::Cache& cache, Timestamp now, size_t r
 // The workers of the KafkaConnects and the tasks of the KafkaConnectors among `resources`, in Prometheus' text format.
 // If a kind has more than `resources_max` resources, those that are not ready take precedence.
 std::string connect_metrics_text(const std::vector<kube::Object>& resources, size_t resources_max = kResourcesMax);
+
+// The current metrics of the operator and its process, in Prometheus' text format. `oldest_pass` is the age of the
+// oldest running reconciliation.
+std::string metrics_text(const controller::EngineMetrics& metrics, Duration oldest_pass,
+                         const std::vector<kube::Object>& users);
+
+// Metrics about requests to the API server and about leadership, in Prometheus' text format.
+std::string metrics_text(const kube::http::ApiMetrics& metrics, bool leads);
 
 }  // namespace millrace::app

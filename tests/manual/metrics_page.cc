@@ -15,7 +15,6 @@
 #include "broker/metadata/records/image_builder.h"
 #include "broker/protocol/api_key.h"
 #include "broker/telemetry/client_telemetry.h"
-#include "operator/app/metrics_text.h"
 #include "operator/app/status_metrics.h"
 
 namespace millrace::manual {
