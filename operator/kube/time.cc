@@ -1,5 +1,6 @@
 #include "operator/kube/time.h"
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstdio>
@@ -10,24 +11,11 @@ namespace millrace::kube {
 
 namespace {
 
-// Parses `size` digits and removes them from `text`.
-std::optional<int> number(std::string_view& text, size_t size) {
-  if (text.size() < size) return std::nullopt;
-  const int value = parse_number<int>(text.substr(0, size)).value_or(-1);
-  if (value < 0) return std::nullopt;
-  text.remove_prefix(size);
-  return value;
-}
-
+// Removes the first character of `text` if it is one of `what`.
 bool take(std::string_view& text, std::string_view what) {
-  if (text.empty() || what.find(text.front()) == std::string_view::npos) return false;
+  if (text.find_first_of(what) != 0) return false;
   text.remove_prefix(1);
   return true;
-}
-
-std::optional<int> number_and(std::string_view& text, size_t size, std::string_view after) {
-  const std::optional<int> value = number(text, size);
-  return value && take(text, after) ? value : std::nullopt;
 }
 
 std::string text_of(Timestamp wall_ms, const char* format) {
@@ -52,16 +40,17 @@ std::string micro_time_text(Timestamp wall_ms) { return text_of(wall_ms, "%04d-%
 
 std::optional<Timestamp> time_of(std::string_view text) {
   using namespace std::chrono;
-  const std::optional<int> year_number = number_and(text, 4, "-");
-  const std::optional<int> month_number = number_and(text, 2, "-");
-  const std::optional<int> day_number = number_and(text, 2, "Tt ");
-  const std::optional<int> hour = number_and(text, 2, ":");
-  const std::optional<int> minute = number_and(text, 2, ":");
-  const std::optional<int> second = number(text, 2);
-  if (!year_number || !month_number || !day_number || !hour || !minute || !second) return std::nullopt;
-  const year_month_day date{year(*year_number), month(static_cast<unsigned>(*month_number)),
-                            day(static_cast<unsigned>(*day_number))};
-  if (!date.ok()) return std::nullopt;
+  bool is_valid = true;
+  // Removes `size` digits from `text`, and then one of the characters `after`, if there are any.
+  const auto number = [&](size_t size, std::string_view after = "") {
+    const int value = text.size() < size ? -1 : parse_number<int>(text.substr(0, size)).value_or(-1);
+    text.remove_prefix(std::min(size, text.size()));
+    is_valid = is_valid && value >= 0 && (after.empty() || take(text, after));
+    return value;
+  };
+  const year_month_day date{year(number(4, "-")), month(static_cast<unsigned>(number(2, "-"))),
+                            day(static_cast<unsigned>(number(2, "Tt ")))};
+  const int hour = number(2, ":"), minute = number(2, ":"), second = number(2);
   int64_t fraction_ms = 0;
   if (take(text, ".")) {
     int64_t unit = 100;
@@ -73,14 +62,12 @@ std::optional<Timestamp> time_of(std::string_view text) {
   if (!take(text, "Zz")) {
     const int64_t sign = !text.empty() && text.front() == '-' ? -1 : 1;
     if (!take(text, "+-")) return std::nullopt;
-    const std::optional<int> hours_ahead = number_and(text, 2, ":");
-    const std::optional<int> minutes_ahead = number(text, 2);
-    if (!hours_ahead || !minutes_ahead) return std::nullopt;
-    offset_minutes = sign * (*hours_ahead * 60 + *minutes_ahead);
+    const int hours_ahead = number(2, ":");
+    offset_minutes = sign * (hours_ahead * 60 + number(2));
   }
-  if (!text.empty()) return std::nullopt;
+  if (!is_valid || !date.ok() || !text.empty()) return std::nullopt;
   const int64_t days_since = sys_days(date).time_since_epoch().count();
-  const int64_t seconds_since = ((days_since * 24 + *hour) * 60 + *minute - offset_minutes) * 60 + *second;
+  const int64_t seconds_since = ((days_since * 24 + hour) * 60 + minute - offset_minutes) * 60 + second;
   return seconds_since * 1000 + fraction_ms;
 }
 

@@ -7,7 +7,7 @@
 #include <openssl/x509v3.h>
 
 #include "broker/base/logger.h"
-#include "operator/kube/http/certificates.h"
+#include "operator/kube/http/tls.h"
 
 namespace millrace::lag {
 
@@ -17,8 +17,8 @@ const Logger kLog("lag");
 constexpr long kValidSeconds = 10L * 365 * 24 * 3600;
 
 bool use_new_certificate(SSL_CTX& context) {
-  const kube::http::Key key(EVP_EC_gen("P-256"));
-  const kube::http::Certificate certificate(X509_new());
+  const tls::Key key(EVP_EC_gen("P-256"));
+  const tls::Certificate certificate(X509_new());
   if (!key || !certificate) return false;
   X509* const x509 = certificate.get();
   X509_set_version(x509, X509_VERSION_3);
@@ -35,7 +35,7 @@ bool use_new_certificate(SSL_CTX& context) {
 
 bool is_issued_by(const std::string& ca_pem, X509_STORE_CTX& presented) {
   const kube::http::Store store = kube::http::store_of(ca_pem);
-  const std::unique_ptr<X509_STORE_CTX, kube::http::Freed<&X509_STORE_CTX_free>> check(X509_STORE_CTX_new());
+  const tls::Owned<X509_STORE_CTX, X509_STORE_CTX_free> check(X509_STORE_CTX_new());
   if (!store || !check ||
       X509_STORE_CTX_init(check.get(), store.get(), X509_STORE_CTX_get0_cert(&presented),
                           X509_STORE_CTX_get0_untrusted(&presented)) != 1) {

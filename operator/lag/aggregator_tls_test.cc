@@ -2,8 +2,8 @@
 
 #include <openssl/err.h>
 
-#include "operator/kube/http/certificates.h"
 #include "operator/kube/http/certificates_test_support.h"
+#include "operator/kube/http/tls.h"
 #include "operator/lag/store_test_support.h"
 
 namespace millrace::lag {
@@ -25,11 +25,11 @@ class Aggregator : public StoreTest {
   }
   // Runs a handshake in memory.
   bool admits(const TestCertificate& caller) {
-    using Context = std::unique_ptr<SSL_CTX, kube::http::Freed<&SSL_CTX_free>>;
+    using Context = tls::Owned<SSL_CTX, SSL_CTX_free>;
     const Context ours(SSL_CTX_new(TLS_server_method())), theirs(SSL_CTX_new(TLS_client_method()));
     EXPECT_TRUE(tls_.secure(*ours));
     if (caller.key) SSL_CTX_use_cert_and_key(theirs.get(), caller.certificate.get(), caller.key.get(), nullptr, 1);
-    const std::unique_ptr<SSL, kube::http::Freed<&SSL_free>> server(SSL_new(ours.get())), client(SSL_new(theirs.get()));
+    const tls::Owned<SSL, SSL_free> server(SSL_new(ours.get())), client(SSL_new(theirs.get()));
     BIO *one = nullptr, *other = nullptr;
     BIO_new_bio_pair(&one, 0, &other, 0);
     SSL_set_bio(server.get(), one, one);

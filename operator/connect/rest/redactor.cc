@@ -7,6 +7,7 @@
 #include "broker/base/printable.h"
 #include "broker/base/strings.h"
 #include "broker/base/url.h"
+#include "broker/http/server/message.h"
 
 namespace millrace::kafka_connect {
 namespace {
@@ -48,17 +49,6 @@ std::string unescaped_until(std::string_view text, char end) {
   for (size_t at = 0; at < text.size() && text[at] != end; ++at) {
     if (text[at] == '\\' && at + 1 < text.size()) ++at;
     result += text[at];
-  }
-  return result;
-}
-
-// Reverts the escapes of URLs.
-std::string percent_decoded(std::string_view text) {
-  std::string result;
-  for (size_t at = 0; at < text.size(); ++at) {
-    const auto byte = text[at] == '%' && at + 2 < text.size() ? from_hex(text.substr(at + 1, 2)) : std::nullopt;
-    result += byte ? byte->front() : text[at];
-    if (byte) at += 2;
   }
   return result;
 }
@@ -138,7 +128,7 @@ void Redactor::add_forms(std::string_view value) {
       if (!is_text) continue;  // of a keystore, for example
       keep(percent_encoded(part));
       keep(form_encoded(part));
-      keep(percent_decoded(part));
+      keep(http::decoded_segment(part));
       keep(backslashed(part));
     }
   }

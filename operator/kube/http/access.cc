@@ -33,6 +33,13 @@ struct Entry {
   Json value;
   std::string file;
   std::string words;  // "user admin in /home/ada/.kube/config"
+
+  std::string text(const std::string& name) const { return word(value, name); }
+  bool flag(const std::string& name) const { return value_at(value, {name}) == true; }
+  std::string path(const std::string& name) const {
+    const std::string given = text(name);
+    return given.empty() || given.front() == '/' ? given : io::join_path(io::parent_path(file), given);
+  }
 };
 
 class Kubeconfig {
@@ -95,22 +102,16 @@ class Kubeconfig {
 
   // The entry contains either NAME-data in base64, or the name of a file in NAME. Sets `path` to the file, if any.
   Result<std::string> content(const Entry& entry, const std::string& name, std::string& path) const {
-    if (const std::string data = text(entry, name + "-data"); !data.empty()) {
+    if (const std::string data = entry.text(name + "-data"); !data.empty()) {
       const std::optional<std::string> decoded = tls::from_base64(data);
       if (!decoded) return wrong(entry.words, name + "-data is not base64");
       return *decoded;
     }
-    path = file(entry, name);
+    path = entry.path(name);
     if (path.empty()) return std::string();
     Result<std::string> read = io::read_small_file(fs_, path);
     return read ? read : Error{read.error().code, entry.words + ": " + name + ": " + read.error().context};
   }
-  static std::string file(const Entry& entry, const std::string& name) {
-    const std::string path = text(entry, name);
-    return path.empty() || path.front() == '/' ? path : io::join_path(io::parent_path(entry.file), path);
-  }
-  static std::string text(const Entry& entry, const std::string& name) { return word(entry.value, name); }
-  static bool flag(const Entry& entry, const std::string& name) { return value_at(entry.value, {name}) == true; }
 
  private:
   explicit Kubeconfig(io::FileSystem& fs) : fs_(fs) {}
@@ -162,17 +163,15 @@ Result<ExecPlugin> read_exec(const Entry& user) {
     plugin.argv[0] = io::join_path(io::parent_path(user.file), plugin.argv[0]);
   }
   for (std::string& one : texts(given.value("args", Json()))) plugin.argv.push_back(std::move(one));
-  if (given.contains("env") && given["env"].is_array()) {
-    for (const Json& one : given["env"]) {
-      plugin.env[word(one, "name")] = word(one, "value");
-    }
+  if (const Json& variables = value_at(given, {"env"}); variables.is_array()) {
+    for (const Json& one : variables) plugin.env[word(one, "name")] = word(one, "value");
   }
   return plugin;
 }
 
 Status read_impersonation(const Entry& user, Impersonation& as) {
-  as.user = Kubeconfig::text(user, "as");
-  as.uid = Kubeconfig::text(user, "as-uid");
+  as.user = user.text("as");
+  as.uid = user.text("as-uid");
   as.groups = texts(user.value.value("as-groups", Json()));
   if (const Json extra = user.value.value("as-user-extra", Json()); extra.is_object()) {
     for (const auto& [name, values] : extra.items()) as.extra[name] = texts(values);
@@ -202,10 +201,10 @@ Status read_user(const Kubeconfig& config, const Entry& user, Access& access) {
   if (access.certificate_pem.empty() != access.key_pem.empty()) {
     return wrong(user.words, "client-certificate and client-key must be set together");
   }
-  access.token_file = Kubeconfig::file(user, "tokenFile");
-  access.token = Kubeconfig::text(user, "token");
-  access.user_name = Kubeconfig::text(user, "username");
-  access.password = Kubeconfig::text(user, "password");
+  access.token_file = user.path("tokenFile");
+  access.token = user.text("token");
+  access.user_name = user.text("username");
+  access.password = user.text("password");
   if (user.value.contains("exec") && !user.value["exec"].is_null()) {
     TRY_ASSIGN(access.exec, read_exec(user));
   }
@@ -218,11 +217,11 @@ Status read_user(const Kubeconfig& config, const Entry& user, Access& access) {
 
 // ExecCredential's spec.cluster.
 std::string cluster_info(const Entry& cluster, const std::string& ca_pem) {
-  Json info{{"server", Kubeconfig::text(cluster, "server")}};
+  Json info{{"server", cluster.text("server")}};
   for (const char* name : {"tls-server-name", "proxy-url"}) {
-    if (std::string value = Kubeconfig::text(cluster, name); !value.empty()) info[name] = std::move(value);
+    if (std::string value = cluster.text(name); !value.empty()) info[name] = std::move(value);
   }
-  if (Kubeconfig::flag(cluster, "insecure-skip-tls-verify")) info["insecure-skip-tls-verify"] = true;
+  if (cluster.flag("insecure-skip-tls-verify")) info["insecure-skip-tls-verify"] = true;
   if (!ca_pem.empty()) info["certificate-authority-data"] = tls::to_base64(ca_pem);
   for (const Json& one : cluster.value.value("extensions", Json::array())) {
     const bool is_for_plugins = word(one, "name") == "client.authentication.k8s.io/exec";
@@ -240,17 +239,17 @@ Result<Access> read_kubeconfig(io::FileSystem& fs, const std::vector<std::string
     return wrong(config.file_names(), "no current-context is set; name a context" + config.others("contexts"));
   }
   TRY_ASSIGN(const Entry chosen, config.find("contexts", "context", name));
-  TRY_ASSIGN(const Entry cluster, config.find("clusters", "cluster", Kubeconfig::text(chosen, "cluster")));
+  TRY_ASSIGN(const Entry cluster, config.find("clusters", "cluster", chosen.text("cluster")));
   Access access;
   access.cluster_words = cluster.words;
-  TRY(read_server(cluster.words, Kubeconfig::text(cluster, "server"), access));
+  TRY(read_server(cluster.words, cluster.text("server"), access));
   TRY_ASSIGN(access.ca_pem, config.content(cluster, "certificate-authority", access.ca_file));
-  access.is_verified = !Kubeconfig::flag(cluster, "insecure-skip-tls-verify");
-  access.server_name = Kubeconfig::text(cluster, "tls-server-name");
-  if (const std::string proxy = Kubeconfig::text(cluster, "proxy-url"); !proxy.empty()) {
+  access.is_verified = !cluster.flag("insecure-skip-tls-verify");
+  access.server_name = cluster.text("tls-server-name");
+  if (const std::string proxy = cluster.text("proxy-url"); !proxy.empty()) {
     TRY_ASSIGN(access.proxy, read_proxy(cluster.words + ": proxy-url", proxy));
   }
-  if (const std::string user = Kubeconfig::text(chosen, "user"); !user.empty()) {
+  if (const std::string user = chosen.text("user"); !user.empty()) {
     TRY_ASSIGN(const Entry entry, config.find("users", "user", user));
     TRY(read_user(config, entry, access));
     if (access.oidc) {
@@ -261,7 +260,7 @@ Result<Access> read_kubeconfig(io::FileSystem& fs, const std::vector<std::string
       access.exec->cluster = cluster_info(cluster, access.ca_pem);
     }
   }
-  if (std::string given = Kubeconfig::text(chosen, "namespace"); !given.empty()) access.name_space = std::move(given);
+  if (std::string given = chosen.text("namespace"); !given.empty()) access.name_space = std::move(given);
   return access;
 }
 

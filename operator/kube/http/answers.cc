@@ -49,31 +49,13 @@ Error error_of(int code, const Object& status, const std::string& about) {
   const std::string context = about + ": " + said + budgets_in(status);
   // Server-side apply answers with status 500 to an unknown field, and to a value of another type.
   if (said.starts_with("failed to create typed patch object")) return {Errc::invalid_argument, context};
-  switch (code) {
-    case 400:
-    case 405:
-    case 415:
-    case 422:
-      return {Errc::invalid_argument, context};
-    case 401:
-    case 403:
-      return {Errc::permission_denied, context};
-    case 404:
-      return {Errc::not_found, context};
-    case 409:
-      return {reason == "AlreadyExists" ? Errc::already_exists : Errc::conflict, context};
-    case 410:
-      return {Errc::offset_out_of_range, context};
-    case 413:
-      return {Errc::message_too_large, context};
-    case 429:
-    case 503:
-      return {Errc::overloaded, context};
-    case 504:
-      return {Errc::timed_out, context};
-    default:
-      return {Errc::io, context};
-  }
+  if (code == 409) return {reason == "AlreadyExists" ? Errc::already_exists : Errc::conflict, context};
+  static const std::map<int, Errc> kErrors{
+      {400, Errc::invalid_argument},  {401, Errc::permission_denied}, {403, Errc::permission_denied},
+      {404, Errc::not_found},         {405, Errc::invalid_argument},  {410, Errc::offset_out_of_range},
+      {413, Errc::message_too_large}, {415, Errc::invalid_argument},  {422, Errc::invalid_argument},
+      {429, Errc::overloaded},        {503, Errc::overloaded},        {504, Errc::timed_out}};
+  return {kErrors.contains(code) ? kErrors.at(code) : Errc::io, context};
 }
 
 Result<Object> object_of(const HttpAnswer& answer, const std::string& about) {

@@ -29,7 +29,6 @@ ApiClient::ApiClient(ApiClientOptions options)
     : credentials_(options.access, *options.fs, *options.clock, std::move(options.run_plugin)),
       lease_http_(options.access, credentials_, *options.clock, std::chrono::seconds(4)),
       http_(std::move(options.access), credentials_, *options.clock) {}
-ApiClient::~ApiClient() = default;
 
 Result<Object> ApiClient::exchange(const HttpRequest& request, const std::string& about) {
   (request.method == "GET" ? metrics_.reads : metrics_.writes).add();

@@ -35,7 +35,6 @@ class ApiClient final : public kube::Client {
   static constexpr int kPageObjects = 100;  // parsed JSON takes ten times as much memory as its text
 
   explicit ApiClient(ApiClientOptions options);
-  ~ApiClient() override;
 
   Result<kube::Object> get(const kube::ObjectKey& key) override;
   Result<std::vector<kube::Object>> list(std::string_view kind, std::string_view name_space,
@@ -65,7 +64,6 @@ class ApiClient final : public kube::Client {
   const ApiMetrics& metrics() const { return metrics_; }
 
  private:
-  friend class ApiWatch;
   struct Listed {
     std::vector<kube::Object> objects;
     std::string resource_version;  // of the list

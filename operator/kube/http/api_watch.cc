@@ -46,7 +46,7 @@ void ApiWatch::run() {
       const MutexLock lock(mutex_);
       if (is_over_) return;
     }
-    if (follow() == End::lost) {
+    if (!follow()) {
       metrics_.watches_lost.add();
       return handler_({Change::lost, Object()});
     }
@@ -54,7 +54,7 @@ void ApiWatch::run() {
   }
 }
 
-ApiWatch::End ApiWatch::follow() {
+bool ApiWatch::follow() {
   buffer_.clear();
   has_heard_ = has_failed_ = false;
   const std::string target = begin_.target +
@@ -64,10 +64,10 @@ ApiWatch::End ApiWatch::follow() {
     buffer_ += piece;
     return read_events();
   });
-  if (is_lost_ || (answer && answer->status == kGone)) return End::lost;
+  if (is_lost_ || (answer && answer->status == kGone)) return false;
   if (answer && answer->status == 200 && !has_failed_) {
     if (!has_heard_) pause(kEmptyRetryMax);  // some proxies end every response at once
-    return End::resume;
+    return true;
   }
   const std::string why = answer ? "HTTP status " + std::to_string(answer->status) : answer.error().to_string();
   if (!has_failed_ && (answer || answer.error().code != Errc::shutting_down)) {
@@ -75,7 +75,7 @@ ApiWatch::End ApiWatch::follow() {
   }
   if (answer && answer->retry_after) retry_.raise_to(*answer->retry_after);
   pause(kRetryMax);
-  return End::resume;
+  return true;
 }
 
 bool ApiWatch::read_events() {

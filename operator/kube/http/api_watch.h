@@ -38,10 +38,8 @@ class ApiWatch final : public kube::Watch {
   ~ApiWatch() override;
 
  private:
-  enum class End : uint8_t { resume, lost };
-
   void run();
-  End follow();  // handles one connection
+  bool follow();  // handles one connection, and returns false if the watch is lost
   // Handles the complete lines in `buffer_`. Returns false if the watch is lost or if the server reported an error.
   bool read_events();
   bool on_line(std::string_view line);

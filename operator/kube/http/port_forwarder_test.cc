@@ -12,9 +12,9 @@
 #include "broker/io/sim/sim_clock.h"
 #include "broker/io/sim/sim_file_system.h"
 #include "operator/kube/http/api_client.h"
-#include "operator/kube/http/certificates.h"
 #include "operator/kube/http/certificates_test_support.h"
 #include "operator/kube/http/port_frames.h"
+#include "operator/kube/http/tls.h"
 
 namespace millrace::kube::http {
 namespace {
@@ -54,7 +54,7 @@ class ForwardingPeer {
   explicit ForwardingPeer(int socket) : bio_(BIO_new_socket(socket, BIO_CLOSE)) {}
 
   void start_tls(const TestCertificate& own) {
-    const std::unique_ptr<SSL_CTX, Freed<&SSL_CTX_free>> context(SSL_CTX_new(TLS_server_method()));
+    const tls::Owned<SSL_CTX, SSL_CTX_free> context(SSL_CTX_new(TLS_server_method()));
     SSL_CTX_use_cert_and_key(context.get(), own.certificate.get(), own.key.get(), nullptr, 1);
     bio_.reset(BIO_push(BIO_new_ssl(context.get(), 0), bio_.release()));
   }
@@ -101,7 +101,7 @@ class ForwardingPeer {
   }
 
  private:
-  Bio bio_;
+  tls::Owned<BIO, BIO_free_all> bio_;
 };
 
 class PortForwarderTest : public testing::Test {

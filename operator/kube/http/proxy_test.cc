@@ -11,9 +11,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "operator/kube/http/certificates.h"
 #include "operator/kube/http/certificates_test_support.h"
 #include "operator/kube/http/http_test_support.h"
+#include "operator/kube/http/tls.h"
 
 namespace millrace::kube::http {
 namespace {
@@ -116,10 +116,12 @@ class TunnelTest : public testing::Test {
   }
 
  private:
+  using Bio = tls::Owned<BIO, BIO_free_all>;
+
   Bio stream_of(int socket, Proxy::Kind kind) const {
     BIO* const plain = BIO_new_socket(socket, BIO_CLOSE);
     if (kind != Proxy::Kind::https) return Bio(plain);
-    const std::unique_ptr<SSL_CTX, Freed<&SSL_CTX_free>> context(SSL_CTX_new(TLS_server_method()));
+    const tls::Owned<SSL_CTX, SSL_CTX_free> context(SSL_CTX_new(TLS_server_method()));
     SSL_CTX_use_cert_and_key(context.get(), of_proxy_.certificate.get(), of_proxy_.key.get(), nullptr, 1);
     return Bio(BIO_push(BIO_new_ssl(context.get(), 0), plain));
   }

@@ -1,16 +1,32 @@
 #include "operator/kube/http/tls.h"
 
 #include <ctime>
+#include <utility>
 #include <vector>
 
 #include <openssl/err.h>
+#include <openssl/pem.h>
 #include <openssl/x509v3.h>
-
-#include "operator/kube/http/certificates.h"
 
 namespace millrace::kube::http {
 
 namespace {
+
+// All certificates in a PEM text, in order. Like Go's clients, it skips other text, and certificates that cannot be
+// read.
+std::vector<tls::Certificate> certificates_in(const std::string& pem) {
+  std::vector<tls::Certificate> result;
+  const tls::Bio bio = tls::reader_of(pem);
+  for (;;) {
+    if (tls::Certificate one{PEM_read_bio_X509(bio.get(), nullptr, nullptr, nullptr)}) {
+      result.push_back(std::move(one));
+      continue;
+    }
+    const bool is_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
+    ERR_clear_error();
+    if (is_end) return result;
+  }
+}
 
 // `whose` names the user or the cluster; it may be "".
 Error bad_tls_setting(const std::string& what, const std::string& whose) {
@@ -28,8 +44,8 @@ Result<millrace::http::TlsContext> new_context(bool is_verified) {
 }
 
 Status present_certificate(SSL_CTX& context, const Identity& identity, const std::string& whose) {
-  const std::vector<Certificate> chain = certificates_in(identity.certificate_pem);  // its issuers follow it
-  const Key key = tls::key_in(identity.key_pem);
+  const std::vector<tls::Certificate> chain = certificates_in(identity.certificate_pem);  // its issuers follow it
+  const tls::Key key = tls::key_in(identity.key_pem);
   if (chain.empty() || !key) {
     return bad_tls_setting("the client certificate or its key cannot be read: " + last_tls_error(), whose);
   }
@@ -64,7 +80,7 @@ Result<millrace::http::TlsContext> proxy_context(bool is_verified, const std::st
 }
 
 std::optional<Timestamp> end_of_certificate(const std::string& pem) {
-  const std::vector<Certificate> chain = certificates_in(pem);
+  const std::vector<tls::Certificate> chain = certificates_in(pem);
   tm end{};
   if (chain.empty() || ASN1_TIME_to_tm(X509_get0_notAfter(chain.front().get()), &end) != 1) return std::nullopt;
   constexpr Timestamp kMillisecondsPerSecond = 1000;
@@ -76,6 +92,14 @@ std::string last_tls_error() {
   std::string result = reason == nullptr ? "" : reason;
   ERR_clear_error();
   return result;
+}
+
+Store store_of(const std::string& pem) {
+  const std::vector<tls::Certificate> authorities = certificates_in(pem);
+  if (authorities.empty()) return nullptr;
+  Store store(X509_STORE_new());
+  for (const tls::Certificate& one : authorities) X509_STORE_add_cert(store.get(), one.get());
+  return store;
 }
 
 }  // namespace millrace::kube::http

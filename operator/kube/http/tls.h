@@ -3,7 +3,10 @@
 #include <optional>
 #include <string>
 
+#include <openssl/ssl.h>
+
 #include "broker/http/tls_contexts.h"
+#include "broker/tls/openssl.h"
 #include "operator/kube/http/access.h"
 #include "operator/kube/http/credentials.h"
 
@@ -18,5 +21,9 @@ Result<millrace::http::TlsContext> proxy_context(bool is_verified, const std::st
 std::optional<Timestamp> end_of_certificate(const std::string& pem);
 // Why the last call of the TLS library on this thread failed; "" if it did not.
 std::string last_tls_error();
+
+using Store = tls::Owned<X509_STORE, X509_STORE_free>;
+// Null if the PEM text has no certificate.
+Store store_of(const std::string& pem);
 
 }  // namespace millrace::kube::http

@@ -4,6 +4,7 @@
 
 #include "broker/base/numbers.h"
 #include "broker/base/strings.h"
+#include "broker/http/server/message.h"
 
 namespace millrace::kube::http {
 
@@ -11,18 +12,6 @@ namespace {
 
 Error bad_url(std::string_view name, const char* what) {
   return Error{Errc::invalid_config, std::string(name) + " " + what};
-}
-
-// Decodes %XX (RFC 3986). Anything else stays.
-std::string decoded(std::string_view text) {
-  std::string result;
-  while (!text.empty()) {
-    const std::string_view digits = text.substr(1, 2);
-    const auto byte = text.front() == '%' && digits.size() == 2 ? parse_number<uint8_t>(digits, 16) : std::nullopt;
-    result += byte ? static_cast<char>(*byte) : text.front();
-    text.remove_prefix(byte ? 3 : 1);
-  }
-  return result;
 }
 
 }  // namespace
@@ -40,8 +29,8 @@ Result<Url> read_url(std::string_view name, std::string_view text) {
   if (const size_t at = authority.rfind('@'); at != std::string_view::npos) {
     const std::string_view login = authority.substr(0, at);
     const size_t colon = std::min(login.find(':'), login.size());
-    url.user = decoded(login.substr(0, colon));
-    url.password = decoded(login.substr(std::min(colon + 1, login.size())));
+    url.user = millrace::http::decoded_segment(login.substr(0, colon));
+    url.password = millrace::http::decoded_segment(login.substr(std::min(colon + 1, login.size())));
     authority.remove_prefix(at + 1);
   }
   const size_t bracket = authority.rfind(']');
