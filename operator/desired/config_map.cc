@@ -57,9 +57,8 @@ constexpr std::string_view kRecoveryFilePrefix = "recovery";
 // Pods of earlier recoveries still name their files, and start only if these exist. The files tell them nothing.
 void keep_earlier_recovery_files(const Present& present, Json& data) {
   for (const std::string& from : present.recoveries) data[recovery_file(from)] = "";
-  if (present.config_map == nullptr || !present.config_map->json().contains("data")) return;
-  const Json& before = present.config_map->json();
-  for (const auto& [name, text] : before["data"].items()) {
+  if (present.config_map == nullptr) return;
+  for (const auto& [name, text] : present.config_map->at({"data"}).items()) {
     if (name.starts_with(kRecoveryFilePrefix)) data[name] = "";
   }
 }

@@ -8,7 +8,6 @@
 #include "operator/api/yaml_json.h"
 #include "operator/desired/metadata.h"
 #include "operator/desired/names.h"
-#include "operator/desired/services.h"
 
 namespace millrace::desired {
 

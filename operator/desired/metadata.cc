@@ -41,18 +41,22 @@ Json broker_labels(const api::KafkaCluster& cluster) {
           {"app.kubernetes.io/managed-by", "millrace-operator"}};
 }
 
+Json owner_references(std::string_view kind, const api::Identity& owner) {
+  return Json::array({{{"apiVersion", "millrace.dev/v1alpha1"},
+                       {"kind", kind},
+                       {"name", owner.name},
+                       {"uid", owner.uid},
+                       {"controller", true},
+                       {"blockOwnerDeletion", true}}});
+}
+
 Json owned_metadata(const api::KafkaCluster& cluster, const std::string& name, const kube::Labels& more_labels) {
   Json labels = more_labels;
   labels.update(broker_labels(cluster));
   return {{"name", name},
           {"namespace", cluster.name_space},
           {"labels", std::move(labels)},
-          {"ownerReferences", Json::array({{{"apiVersion", "millrace.dev/v1alpha1"},
-                                            {"kind", "KafkaCluster"},
-                                            {"name", cluster.name},
-                                            {"uid", cluster.uid},
-                                            {"controller", true},
-                                            {"blockOwnerDeletion", true}}})}};
+          {"ownerReferences", owner_references("KafkaCluster", cluster)}};
 }
 
 Json owned_object(const api::KafkaCluster& cluster, std::string_view kind, const std::string& name, Json spec,

@@ -14,6 +14,9 @@ using kube::Json;
 // which only pods made for that recovery read. A broker that restarts in an older pod keeps its metadata log.
 std::string recovery_file(std::string_view log_from);
 
+// The metadata.ownerReferences of an object that a custom resource controls.
+Json owner_references(std::string_view kind, const api::Identity& owner);
+
 // The metadata of an object that `cluster` owns: name, namespace, labels, and an owner reference. Kubernetes deletes
 // the object together with the cluster. `more_labels` do not replace those of broker_labels().
 Json owned_metadata(const api::KafkaCluster& cluster, const std::string& name, const kube::Labels& more_labels = {});
@@ -24,6 +27,10 @@ Json owned_object(const api::KafkaCluster& cluster, std::string_view kind, const
 void copy_restart_annotations(const api::KafkaCluster& cluster, Json& object);
 // A port of a Service. `target` names the port of the pods.
 Json service_port(const std::string& name, uint16_t port, std::string_view target);
+
+// Merges spec.template.service over a Service, and then `over`, which has the settings of one listener. Leaves out the
+// fields that this type of Service does not have, because the API server would refuse the whole Service.
+Json with_service_template(const api::KafkaCluster& cluster, Json service, const Json& over);
 // The labels of all objects that belong to a cluster's brokers.
 Json broker_labels(const api::KafkaCluster& cluster);
 

@@ -37,13 +37,6 @@ Result<ConfigValues> bucket_properties(const api::ObjectStorage& storage) {
   return values;
 }
 
-// Kubernetes would replace $(NAME) in an argument or variable.
-std::string literal(std::string_view text) {
-  std::string result;
-  for (const char c : text) result.append(c == '$' ? 2 : 1, c);
-  return result;
-}
-
 // The Secret is optional, so that brokers start and serve without it. They then report the missing files.
 kube::Json secret_volume(const char* name, const api::SecretRef& secret) {
   return {{"name", name}, {"secret", {{"secretName", secret.name}, {"optional", true}}}};

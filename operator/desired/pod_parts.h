@@ -40,4 +40,11 @@ inline void mount(kube::Json volume, const char* path, kube::Json& pod) {
   pod["spec"]["volumes"].push_back(std::move(volume));
 }
 
+// Escapes an argument or the value of a variable, in which Kubernetes would replace $(NAME) and $$.
+inline std::string literal(std::string_view text) {
+  std::string result;
+  for (const char c : text) result.append(c == '$' ? 2 : 1, c);
+  return result;
+}
+
 }  // namespace millrace::desired

@@ -1,4 +1,3 @@
-#include "operator/desired/services.h"
 
 #include <nlohmann/json.hpp>
 
@@ -52,7 +51,7 @@ kube::Object headless_service(const api::KafkaCluster& cluster) {
 kube::Object bootstrap_service(const api::KafkaCluster& cluster) {
   const Json spec{{"selector", selector(cluster.name)}, {"ports", listener_ports(cluster)}, {"type", "ClusterIP"}};
   Json made = owned_object(cluster, "Service", bootstrap_service_name(cluster.name), spec);
-  return kube::Object(with_service_template(cluster, std::move(made)));
+  return kube::Object(with_service_template(cluster, std::move(made), nullptr));
 }
 
 Json with_service_template(const api::KafkaCluster& cluster, Json service, const Json& over) {

@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "operator/desired/metadata.h"
 #include "operator/desired/security.h"
 
 namespace millrace::desired {
@@ -96,11 +97,8 @@ kube::Object user_secret(const api::KafkaUser& user, const SecretData& data, con
   Json metadata{
       {"name", user.secret_name}, {"namespace", user.name_space}, {"labels", labels}, {"annotations", annotations}};
   if (marks.is_owned) {
-    metadata["ownerReferences"] = Json::array({{{"apiVersion", "millrace.dev/v1alpha1"},
-                                                {"kind", "KafkaUser"},
-                                                {"name", user.name},
-                                                {"uid", user.uid},
-                                                {"controller", true}}});
+    metadata["ownerReferences"] = owner_references("KafkaUser", user);
+    metadata["ownerReferences"][0].erase("blockOwnerDeletion");
   }
   return secret(std::move(metadata), data);
 }

@@ -49,18 +49,16 @@ void Sender::send(const std::string& uid, Change change, Rest rest) {
 
 void Sender::collect(const std::map<std::string, std::string>& by_uid) {
   const MutexLock lock(mutex_);
-  for (auto job = jobs_.begin(); job != jobs_.end();) {
-    if (!job->has_ended) {
-      ++job;
-      continue;
-    }
+  for (auto next = jobs_.begin(); next != jobs_.end();) {
+    const auto job = next++;
+    if (!job->has_ended) continue;
     if (job->thread.joinable()) job->thread.join();
     Attempt& attempt = attempts_[job->uid][job->kind];
     attempt.is_running = false;
     attempt.since = clock_.now();
     attempt.failures = job->error ? attempt.failures + 1 : 0;
     attempt.error = std::move(job->error);
-    job = jobs_.erase(job);
+    jobs_.erase(job);
   }
   std::erase_if(attempts_, [&](const auto& one) { return !by_uid.contains(one.first); });
 }

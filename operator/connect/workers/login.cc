@@ -14,11 +14,7 @@ namespace millrace::kafka_connect {
 
 namespace {
 
-WorkerLogin no_login(plan::Condition why) {
-  WorkerLogin login;
-  login.fault = std::move(why);
-  return login;
-}
+WorkerLogin no_login(plan::Condition why) { return {.fault = std::move(why)}; }
 
 WorkerLogin login_at(const api::KafkaCluster& cluster, const api::ListenerSpec& listener, const std::string& user) {
   WorkerLogin login;

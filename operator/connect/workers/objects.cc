@@ -21,16 +21,10 @@ using kube::Json;
 namespace {
 
 Json metadata_for_workers(const api::KafkaConnect& connect, const std::string& name) {
-  const Json owner{{"apiVersion", "millrace.dev/v1alpha1"},
-                   {"kind", "KafkaConnect"},
-                   {"name", connect.name},
-                   {"uid", connect.uid},
-                   {"controller", true},
-                   {"blockOwnerDeletion", true}};
   return {{"name", name},
           {"namespace", connect.name_space},
           {"labels", worker_labels(connect)},
-          {"ownerReferences", Json::array({owner})}};
+          {"ownerReferences", desired::owner_references("KafkaConnect", connect)}};
 }
 
 kube::Object object_for_workers(const api::KafkaConnect& connect, const char* kind, const char* field,
@@ -60,13 +54,6 @@ constexpr const char* kStartWorker = R"sh(for jar in /opt/kafka/libs/*.jar; do
 done
 export CLASSPATH
 exec "${JAVA_HOME:+$JAVA_HOME/bin/}java" "$@")sh";
-
-// Kubernetes would replace $(NAME) and $$.
-std::string literal_argument(std::string_view text) {
-  std::string result;
-  for (const char each : text) result.append(each == '$' ? 2 : 1, each);
-  return result;
-}
 
 Json worker_resources(const api::Resources& given) {
   api::Quantities requests = given.requests;
@@ -106,8 +93,8 @@ Json java_arguments(const Blueprint& blueprint) {
   // The optimizing compiler takes almost half of the CPU time of a start, which matters more on a laptop than
   // throughput.
   if (blueprint.is_local()) all.push_back("-XX:TieredStopAtLevel=1");
-  for (const std::string& option : given) all.push_back(literal_argument(option));
-  if (blueprint.is_local()) all.insert(all.end(), {"-cp", literal_argument(blueprint.settings.kafka_home) + "/libs/*"});
+  for (const std::string& option : given) all.push_back(desired::literal(option));
+  if (blueprint.is_local()) all.insert(all.end(), {"-cp", desired::literal(blueprint.settings.kafka_home) + "/libs/*"});
   all.push_back("org.apache.kafka.connect.cli.ConnectDistributed");
   all.push_back(directory + "/worker.properties");
   return all;
