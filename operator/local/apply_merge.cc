@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "operator/local/object_rules.h"
@@ -51,10 +52,7 @@ void assign(Json& live, const Json& wanted) {
 Json identity(const Json& item) { return item.is_object() && item.contains("uid") ? item["uid"] : item; }
 
 bool contains(const Json& list, const Json& item) {
-  for (const Json& one : list) {
-    if (identity(one) == identity(item)) return true;
-  }
-  return false;
+  return std::any_of(list.begin(), list.end(), [&](const Json& one) { return identity(one) == identity(item); });
 }
 
 Json list_at(const Json& object, const char* name) {
@@ -72,16 +70,6 @@ Json merged_list(const Json& live, const Json& previous, const Json& wanted) {
 }
 
 }  // namespace
-
-Object as_applied(const Object& object) {
-  Json value = object.json();
-  value.erase("status");
-  for (const char* name : {"uid", "creationTimestamp", "generation", "deletionTimestamp", "deletionGracePeriodSeconds",
-                           "resourceVersion", "managedFields"}) {
-    value["metadata"].erase(name);
-  }
-  return Object(std::move(value));
-}
 
 Object merged(const StoredObject& before, const Object& wanted, std::string_view manager) {
   const Json& live = before.object.json();

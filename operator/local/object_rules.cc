@@ -1,9 +1,10 @@
 #include "operator/local/object_rules.h"
 
-#include <ctime>
+#include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "broker/base/strings.h"
+#include "broker/base/url.h"
 #include "operator/kube/kinds.h"
 #include "operator/kube/time.h"
 
@@ -14,26 +15,15 @@ using kube::Object;
 
 namespace {
 
-constexpr std::array kServerFields{"uid",
-                                   "creationTimestamp",
-                                   "generation",
-                                   "namespace",
-                                   "deletionTimestamp",
-                                   "deletionGracePeriodSeconds",
-                                   "resourceVersion"};
+constexpr std::array kServerFields{
+    "uid", "creationTimestamp", "generation", "deletionTimestamp", "deletionGracePeriodSeconds", "resourceVersion"};
 
 // RFC 1123 subdomain. The API server requires it for most names, and it makes a name safe as a file name.
 bool is_legal_name(std::string_view name) {
-  if (name.empty() || name.size() > kNameLengthMax) return false;
-  const auto is_alphanumeric = [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); };
-  char before = '.';
-  for (const char c : name) {
-    if (!is_alphanumeric(c) && c != '-' && c != '.') return false;
-    if (!is_alphanumeric(c) && c == '.' && !is_alphanumeric(before)) return false;
-    if (c == '-' && before == '.') return false;
-    before = c;
-  }
-  return is_alphanumeric(before);
+  const auto is_label = [](std::string_view part) {
+    return !part.empty() && is_alphanumeric(part, "-") && trim(part, "-") == part;
+  };
+  return name.size() <= kNameLengthMax && to_lower(name) == name && std::ranges::all_of(split(name, '.'), is_label);
 }
 
 std::string hex(const Uuid& uid) {
@@ -55,7 +45,7 @@ bool same_but_metadata(Json a, Json b) {
 
 }  // namespace
 
-Status check_identity(const Object& object) {
+Result<Object> identified(const Object& object) {
   const std::string name = object.name();
   const kube::Kind* kind = kube::find_kind(object.kind());
   if (kind == nullptr || kind->name != object.kind()) {
@@ -76,39 +66,42 @@ Status check_identity(const Object& object) {
   if (!space.empty() && (!is_legal_name(space) || space.find('.') != std::string::npos)) {
     return Error{Errc::invalid_argument, "metadata.namespace " + space + " is not a valid name"};
   }
-  return ok();
-}
-
-Object with_namespace(const Object& object) {
-  if (!object.name_space().empty()) return object;
+  if (!space.empty()) return object;
   Json value = object.json();
   value["metadata"]["namespace"] = kDefaultNamespace;
   return Object(std::move(value));
 }
 
-Object as_created(const Object& object, const Uuid& uid, Timestamp now) {
+kube::ObjectKey with_namespace(kube::ObjectKey key) {
+  if (key.name_space.empty()) key.name_space = kDefaultNamespace;
+  return key;
+}
+
+Object as_applied(const Object& object) {
   Json value = object.json();
+  value.erase("status");
+  for (const char* name : kServerFields) value["metadata"].erase(name);
+  value["metadata"].erase("managedFields");
+  return Object(std::move(value));
+}
+
+Object as_created(const Object& object, const Uuid& uid, Timestamp now) {
+  Json value = as_applied(object).json();
   Json& metadata = value["metadata"];
-  const std::string space = object.name_space();
-  for (const char* name : kServerFields) metadata.erase(name);
-  metadata.erase("managedFields");
-  metadata["namespace"] = space;
+  metadata["namespace"] = object.name_space();
   metadata["uid"] = hex(uid);
   metadata["generation"] = 1;
   metadata["creationTimestamp"] = kube::time_text(now);
-  value.erase("status");
   return Object(std::move(value));
 }
 
 Result<Object> as_replaced(const Object& before, const Object& wanted) {
-  Json value = wanted.json();
+  Json value = as_applied(wanted).json();
   Json& metadata = value["metadata"];
+  metadata["namespace"] = before.name_space();
   for (const char* name : kServerFields) {
-    metadata.erase(name);
     if (before.has({"metadata", name})) metadata[name] = before.json()["metadata"][name];
   }
-  metadata.erase("managedFields");
-  value.erase("status");
   if (before.has({"status"})) value["status"] = before.json()["status"];
   if (before.is_deleting() && metadata.contains("finalizers")) {
     for (const Json& finalizer : metadata["finalizers"]) {

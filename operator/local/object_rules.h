@@ -14,10 +14,12 @@ namespace millrace::local {
 inline constexpr std::string_view kDefaultNamespace = "default";
 inline constexpr size_t kNameLengthMax = 253;
 
-// Checks kind, apiVersion, name and namespace like an API server. Error: invalid_argument.
-Status check_identity(const kube::Object& object);
-// A copy with a namespace.
-kube::Object with_namespace(const kube::Object& object);
+// Checks kind, apiVersion, name and namespace like an API server, and returns a copy with a namespace. Error:
+// invalid_argument.
+Result<kube::Object> identified(const kube::Object& object);
+
+// Uses the default namespace if the request names none, like kubectl.
+kube::ObjectKey with_namespace(kube::ObjectKey key);
 // The object as it is first stored: with uid, generation 1 and creationTimestamp, without status and without the fields
 // that only a server may set.
 kube::Object as_created(const kube::Object& object, const Uuid& uid, Timestamp now);

@@ -8,13 +8,6 @@ namespace millrace::local {
 
 namespace {
 
-// Uses the default namespace if the request names none, like kubectl.
-ObjectKey complete(const ObjectKey& key) {
-  ObjectKey result = key;
-  if (result.name_space.empty()) result.name_space = kDefaultNamespace;
-  return result;
-}
-
 bool carries(const Object& object, const Labels& selector) {
   for (const auto& [name, value] : selector) {
     if (!object.has({"metadata", "labels", name}) || object.label(name) != value) return false;
@@ -35,19 +28,16 @@ Result<std::unique_ptr<Store>> Store::open(StoreOptions options) {
 }
 
 Store::Store(StoreOptions options) : options_(std::move(options)), files_(*options_.fs, options_.directory) {}
-Store::~Store() = default;
-
-Result<std::unique_ptr<io::FileLock>> Store::lock_directory() {
-  for (int attempt = 0; attempt < kLockAttemptsMax; ++attempt) {
-    Result<std::unique_ptr<io::FileLock>> lock = files_.lock();
-    if (lock || lock.error().code != Errc::in_use) return lock;
-    pause_.wait_for(mutex_, kLockPause);
-  }
-  return Error{Errc::timed_out, options_.directory + " is locked by another process"};
-}
 
 Result<std::unique_ptr<io::FileLock>> Store::begin_change() {
-  TRY_ASSIGN(auto lock, lock_directory());
+  Result<std::unique_ptr<io::FileLock>> lock = files_.lock();
+  for (int attempts = 1; !lock && lock.error().code == Errc::in_use; ++attempts) {
+    pause_.wait_for(mutex_, kLockPause);
+    if (attempts == kLockAttemptsMax)
+      return Error{Errc::timed_out, options_.directory + " is locked by another process"};
+    lock = files_.lock();
+  }
+  if (!lock) return lock;
   TRY_ASSIGN(const int64_t revision, files_.revision());
   if (revision != revision_) TRY(reread(revision));
   return lock;
@@ -90,25 +80,27 @@ Status Store::raise_revision() {
   return ok();
 }
 
+Status Store::write(const StoredObject& stored) {
+  Status written = files_.write(stored);
+  if (written) objects_.insert_or_assign(stored.object.key(), stored);
+  if (!written) revision_ = -1;  // the file may be the old one or the new one
+  return written;
+}
+
 Result<Object> Store::put(StoredObject stored, kube::Change told) {
   TRY(raise_revision());
   stored.object = with_resource_version(stored.object, revision_);
-  if (Status written = files_.write(stored); !written) {
-    revision_ = -1;  // the file may be the old one or the new one
-    return written.error();
-  }
+  TRY(write(stored));
   tell(told, stored.object);
-  Object result = stored.object;
-  ObjectKey key = result.key();
-  objects_.insert_or_assign(std::move(key), std::move(stored));
-  return result;
+  return stored.object;
 }
 
-Result<Object> Store::get(const ObjectKey& key) {
+Result<Object> Store::get(const ObjectKey& given) {
+  const ObjectKey key = with_namespace(given);
   const MutexLock lock(mutex_);
   TRY(refresh());
-  const auto found = objects_.find(complete(key));
-  if (found == objects_.end()) return Error{Errc::not_found, complete(key).to_string()};
+  const auto found = objects_.find(key);
+  if (found == objects_.end()) return Error{Errc::not_found, key.to_string()};
   return found->second.object;
 }
 

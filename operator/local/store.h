@@ -54,7 +54,6 @@ class Store final : public kube::Client {
  public:
   // Errors: those of FileSystem; timed_out if another process holds the lock for kLockAttemptsMax pauses.
   static Result<std::unique_ptr<Store>> open(StoreOptions options);
-  ~Store() override;
 
   Result<Object> get(const ObjectKey& key) override;
   Result<std::vector<Object>> list(std::string_view kind, std::string_view name_space, const Labels& selector) override;
@@ -85,10 +84,10 @@ class Store final : public kube::Client {
   explicit Store(StoreOptions options);
   // Locks the directory and updates objects_ from the disk. The lock is held while the result exists.
   Result<std::unique_ptr<io::FileLock>> begin_change() REQUIRES(mutex_);
-  Result<std::unique_ptr<io::FileLock>> lock_directory() REQUIRES(mutex_);
   Status refresh() REQUIRES(mutex_);  // reads the directory again if another process has changed it
   Status reread(int64_t revision) REQUIRES(mutex_);
   Status raise_revision() REQUIRES(mutex_);
+  Status write(const StoredObject& stored) REQUIRES(mutex_);  // follows raise_revision()
   // Stores the object under a new revision.
   Result<Object> put(StoredObject stored, kube::Change told) REQUIRES(mutex_);
   Result<Object> create_locked(const Object& given, StoredObject::Applied applied) REQUIRES(mutex_);
@@ -102,7 +101,6 @@ class Store final : public kube::Client {
   // The stored object that `object` was read from. Error: conflict if it has changed since.
   Result<const StoredObject*> find_newest(const Object& object) REQUIRES(mutex_);
   void tell(kube::Change change, const Object& object) REQUIRES(mutex_);
-  void forget(uint64_t subscription);
 
   const StoreOptions options_;
   ObjectFiles files_ GUARDED_BY(mutex_);
@@ -113,8 +111,7 @@ class Store final : public kube::Client {
   bool has_events_ GUARDED_BY(mutex_) = false;
   int64_t revision_ GUARDED_BY(mutex_) = -1;  // revision of objects_; -1: unknown
   std::map<ObjectKey, StoredObject> objects_ GUARDED_BY(mutex_);
-  std::map<uint64_t, std::shared_ptr<Subscription>> subscriptions_ GUARDED_BY(mutex_);
-  uint64_t last_subscription_ GUARDED_BY(mutex_) = 0;
+  std::vector<std::shared_ptr<Subscription>> subscriptions_ GUARDED_BY(mutex_);
 };
 
 }  // namespace millrace::local

@@ -27,40 +27,38 @@ struct Store::Subscription {
 
 class Store::WatchHandle final : public kube::Watch {
  public:
-  WatchHandle(Store& store, uint64_t number, std::shared_ptr<Subscription> subscription)
-      : store_(store), number_(number), subscription_(std::move(subscription)) {}
+  WatchHandle(Store& store, std::shared_ptr<Subscription> subscription)
+      : store_(store), subscription_(std::move(subscription)) {}
   WatchHandle(const WatchHandle&) = delete;
   WatchHandle& operator=(const WatchHandle&) = delete;
   ~WatchHandle() override {
-    store_.forget(number_);
+    {
+      const MutexLock lock(store_.mutex_);
+      std::erase(store_.subscriptions_, subscription_);
+    }
     const MutexLock lock(subscription_->delivering);
     subscription_->is_over = true;
   }
 
  private:
   Store& store_;
-  const uint64_t number_;
   const std::shared_ptr<Subscription> subscription_;
 };
 
 void Store::Subscription::add(Change change, const Object& object) {
   std::vector<WatchEvent>& events = pending[object.key()];
-  if (!events.empty() && events.back().change != Change::deleted) {
-    WatchEvent& last = events.back();
-    if (change == Change::deleted && last.change == Change::added) {
-      events.pop_back();  // the watch has not reported the object yet
-      if (events.empty()) pending.erase(object.key());
-      return;
-    }
-    last.change = change == Change::deleted ? Change::deleted : last.change;
-    last.object = object;
+  if (events.empty() || events.back().change == Change::deleted) return events.push_back({change, object});
+  WatchEvent& last = events.back();
+  if (change == Change::deleted && last.change == Change::added) {
+    events.pop_back();  // the watch has not reported the object yet
+    if (events.empty()) pending.erase(object.key());
     return;
   }
-  events.push_back({change, object});
+  last = {change == Change::deleted ? Change::deleted : last.change, object};
 }
 
 void Store::tell(Change change, const Object& object) {
-  for (const auto& [number, subscription] : subscriptions_) {
+  for (const std::shared_ptr<Subscription>& subscription : subscriptions_) {
     if (!subscription->wants(object)) continue;
     subscription->add(change, object);
     if (subscription->pending.size() > subscription->backlog_max) {
@@ -88,14 +86,8 @@ Result<std::unique_ptr<kube::Watch>> Store::watch(const kube::WatchScope& scope,
     has_events_ = true;
     changed_.notify_all();
   }
-  const uint64_t number = ++last_subscription_;
-  subscriptions_.emplace(number, subscription);
-  return std::unique_ptr<kube::Watch>(std::make_unique<WatchHandle>(*this, number, std::move(subscription)));
-}
-
-void Store::forget(uint64_t subscription) {
-  const MutexLock lock(mutex_);
-  subscriptions_.erase(subscription);
+  subscriptions_.push_back(subscription);
+  return std::unique_ptr<kube::Watch>(std::make_unique<WatchHandle>(*this, std::move(subscription)));
 }
 
 Status Store::pump() {
@@ -105,7 +97,7 @@ Status Store::pump() {
     const MutexLock lock(mutex_);
     refreshed = refresh();
     has_events_ = false;
-    for (const auto& [number, subscription] : subscriptions_) all.push_back(subscription);
+    all = subscriptions_;
   }
   for (const std::shared_ptr<Subscription>& subscription : all) {
     const MutexLock delivering(subscription->delivering);

@@ -29,8 +29,7 @@ bool is_garbage(const Object& object, const std::set<std::string>& uids) {
 }  // namespace
 
 Result<Object> Store::create(const Object& given) {
-  TRY(check_identity(given));
-  const Object object = with_namespace(given);
+  TRY_ASSIGN(const Object object, identified(given));
   const MutexLock lock(mutex_);
   TRY_ASSIGN(const auto changing, begin_change());
   if (objects_.contains(object.key())) return Error{Errc::already_exists, object.key().to_string()};
@@ -63,8 +62,7 @@ Status Store::forget_old_events() {
 }
 
 Result<Object> Store::update(const Object& given) {
-  TRY(check_identity(given));
-  const Object object = with_namespace(given);
+  TRY_ASSIGN(const Object object, identified(given));
   const MutexLock lock(mutex_);
   TRY_ASSIGN(const auto changing, begin_change());
   TRY_ASSIGN(const StoredObject* found, find_newest(object));
@@ -95,18 +93,12 @@ Result<Object> Store::replace_locked(const StoredObject& before, const Object& w
   if (text_of(applied) == text_of(before.applied)) return before.object;
   // Only the applied fields of a manager have changed. Other processes must see that, watches need not.
   TRY(raise_revision());
-  StoredObject stored{.object = before.object, .applied = std::move(applied)};
-  if (Status written = files_.write(stored); !written) {
-    revision_ = -1;
-    return written.error();
-  }
-  objects_.insert_or_assign(key, std::move(stored));
+  TRY(write({.object = before.object, .applied = std::move(applied)}));
   return before.object;
 }
 
 Result<Object> Store::update_status(const Object& given) {
-  TRY(check_identity(given));
-  const Object object = with_namespace(given);
+  TRY_ASSIGN(const Object object, identified(given));
   const MutexLock lock(mutex_);
   TRY_ASSIGN(const auto changing, begin_change());
   TRY_ASSIGN(const StoredObject* found, find_newest(object));
@@ -131,8 +123,7 @@ Status Store::scale(const Object& object, int32_t replicas) {
 }
 
 Result<Object> Store::apply(const Object& given, std::string_view manager) {
-  TRY(check_identity(given));
-  const Object object = with_namespace(given);
+  TRY_ASSIGN(const Object object, identified(given));
   const MutexLock lock(mutex_);
   TRY_ASSIGN(const auto changing, begin_change());
   const auto found = objects_.find(object.key());
@@ -153,8 +144,7 @@ Result<Object> Store::apply(const Object& given, std::string_view manager) {
 
 Status Store::remove_with(const ObjectKey& given, const kube::Removal& how) {
   if (how.keeps_owned) TRY(release_owned(given));
-  ObjectKey key = given;
-  if (key.name_space.empty()) key.name_space = kDefaultNamespace;
+  const ObjectKey key = with_namespace(given);
   const MutexLock lock(mutex_);
   TRY_ASSIGN(const auto changing, begin_change());
   const auto found = objects_.find(key);
