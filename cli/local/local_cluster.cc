@@ -1,6 +1,6 @@
 #include "cli/local/local_cluster.h"
 
-#include "operator/local/http_probe.h"
+#include "operator/local/pods.h"
 
 namespace millrace::cli {
 

@@ -1,7 +1,6 @@
 operator_library(local
   SRCS
     apply_merge.cc
-    http_probe.cc
     node.cc
     object_files.cc
     object_rules.cc

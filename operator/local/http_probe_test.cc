@@ -1,8 +1,7 @@
-#include "operator/local/http_probe.h"
-
 #include <gtest/gtest.h>
 
 #include "broker/io/posix/http_server_test_support.h"
+#include "operator/local/pods.h"
 
 namespace millrace::local {
 namespace {

@@ -1,8 +1,10 @@
 #include "operator/local/node.h"
 
+#include "operator/local/stateful_sets.h"
+
 namespace millrace::local {
 
-Node::Node(PodsOptions options) : sets_(*options.client), pods_(std::move(options)), thread_([this] { run(); }) {}
+Node::Node(PodsOptions options) : client_(*options.client), pods_(std::move(options)), thread_([this] { run(); }) {}
 
 Node::~Node() {
   stopping_ = true;
@@ -19,7 +21,7 @@ void Node::run() {
   const Logger log("local");
   bool was_failing = false;
   while (!stopping_) {
-    const Status sets = sets_.reconcile();
+    const Status sets = reconcile_stateful_sets(client_);
     const Status pods = pods_.step();
     const Status& worst = sets ? pods : sets;
     if (!worst && !was_failing) log.error("the local node failed", {{"error", worst.error().to_string()}});

@@ -6,7 +6,6 @@
 
 #include "broker/base/mutex.h"
 #include "operator/local/pods.h"
-#include "operator/local/stateful_sets.h"
 
 namespace millrace::local {
 
@@ -18,14 +17,12 @@ class Node {
 
   explicit Node(PodsOptions options);
   ~Node();
-  Node(const Node&) = delete;
-  Node& operator=(const Node&) = delete;
 
  private:
   void run();
   void pause();
 
-  StatefulSets sets_;
+  kube::Client& client_;
   Pods pods_;
   Mutex mutex_;  // a leaf
   Condition stopped_;

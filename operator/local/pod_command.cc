@@ -52,26 +52,18 @@ using Variables = std::vector<std::pair<std::string, std::string>>;
 std::string expand(std::string_view given, const Variables& variables) {
   std::string result;
   for (size_t i = 0; i < given.size(); ++i) {
-    if (given[i] != '$' || i + 1 == given.size()) {
-      result += given[i];
-      continue;
-    }
-    if (given[i + 1] == '$') {
-      result += '$';
-      ++i;
-      continue;
-    }
-    const size_t end = given.find(')', i);
-    const std::string_view name =
-        given[i + 1] == '(' && end != std::string_view::npos ? given.substr(i + 2, end - i - 2) : std::string_view();
+    const std::string_view rest = given.substr(i);
+    const size_t end = rest.starts_with("$(") ? rest.find(')') : std::string_view::npos;
+    const std::string_view name = end == std::string_view::npos ? "" : rest.substr(2, end - 2);
     const auto found =
         std::find_if(variables.rbegin(), variables.rend(), [&](const auto& one) { return one.first == name; });
-    if (name.empty() || found == variables.rend()) {
-      result += '$';
-      continue;
+    if (!name.empty() && found != variables.rend()) {
+      result += found->second;
+      i += end;
+    } else {
+      result += given[i];
+      if (rest.starts_with("$$")) ++i;
     }
-    result += found->second;
-    i = end;
   }
   return result;
 }
@@ -121,11 +113,7 @@ uint16_t preferred_port(const Object& pod, uint16_t wanted) {
 
 Ports given_ports(const Object& pod) { return parse_ports(pod.annotation(kPortsAnnotation)); }
 
-std::string ports_text(const Ports& ports) {
-  Json result = Json::object();
-  for (const auto& [name, port] : ports) result[name] = port;
-  return result.dump();
-}
+std::string ports_text(const Ports& ports) { return Json(ports).dump(); }
 
 Ports parse_ports(std::string_view given) {
   Ports result;

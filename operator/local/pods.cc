@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
+#include <utility>
 
+#include "broker/http/client.h"
 #include "operator/kube/guarded.h"
 #include "operator/kube/time.h"
 #include "operator/local/pod_names.h"
@@ -31,12 +33,6 @@ std::string with_home(std::string text, const std::string& directory) {
 
 constexpr size_t kLastWordsBytesMax = 2048;   // the limit of Kubernetes
 constexpr size_t kStackTraceBytesMax = 4096;  // its limit for a termination message that the container writes
-
-// Ignores conflicts with other changes. The next step reads the object again.
-Status unless_raced(const Result<Object>& result) {
-  if (result || result.error().code == Errc::conflict || result.error().code == Errc::not_found) return ok();
-  return result.error();
-}
 
 // Keeps the time of the last condition unless the status changes.
 std::string transition_time(const Object& pod, const std::string& status, Timestamp now) {
@@ -194,20 +190,16 @@ void Pods::probe(const Object& pod, Life& life) {
 }
 
 bool Pods::has_ended(Life& life) {
-  if (!life.process || life.process->exit_status()) {
-    life.process.reset();
-    return true;
+  if (life.process && !life.process->exit_status()) {
+    const TimePoint now = options_.clock->now();
+    if (!std::exchange(life.was_asked_to_end, true)) {
+      life.kill_after = now + life.grace;
+      life.process->terminate();
+    } else if (now >= life.kill_after && !std::exchange(life.was_killed, true)) {
+      life.process->kill();
+    }
+    if (!life.process->exit_status()) return false;
   }
-  const TimePoint now = options_.clock->now();
-  if (!life.was_asked_to_end) {
-    life.was_asked_to_end = true;
-    life.kill_after = now + life.grace;
-    life.process->terminate();
-  } else if (!life.was_killed && now >= life.kill_after) {
-    life.was_killed = true;
-    life.process->kill();
-  }
-  if (!life.process->exit_status()) return false;
   life.process.reset();
   return true;
 }
@@ -306,6 +298,15 @@ Status Pods::write_status(const Object& pod, const Life& life) {
                                               {"containerStatuses", Json::array({std::move(container)})}});
   if (wanted.json() == current->json()) return ok();
   return unless_raced(options_.client->update_status(wanted));
+}
+
+bool probe_http(const Probe& probe) {
+  http::Client client(
+      {.connect_timeout = probe.timeout, .silence_timeout = probe.timeout, .request_timeout = probe.timeout});
+  const Result<http::Response> response =
+      client.send({.url = {.is_tls = false, .host = "127.0.0.1", .port = probe.port, .target = probe.path},
+                   .receiver = [](BytesView) { return ok(); }});
+  return response && response->status >= 200 && response->status < 300;
 }
 
 }  // namespace millrace::local

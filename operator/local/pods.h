@@ -22,6 +22,8 @@ namespace millrace::local {
 
 // Whether GET http://127.0.0.1:PORT/PATH returns a 2xx status in time.
 using Prober = std::function<bool(const Probe& probe)>;
+// The Prober for real pods. It sends one GET on a new connection and waits for at most the probe's timeout.
+bool probe_http(const Probe& probe);
 
 struct PodsOptions {
   std::string directory;          // of the local cluster; absolute, because programs may run in another directory

@@ -54,9 +54,8 @@ class PodsTest : public StoreTest {
   }
   // Runs all steps that are due, without advancing the clock.
   void run() {
-    StatefulSets sets(*store_);
     for (int i = 0; i < 5; ++i) {
-      const Status reconciled = sets.reconcile();
+      const Status reconciled = reconcile_stateful_sets(*store_);
       EXPECT_TRUE(reconciled.has_value()) << reconciled.error().to_string();
       const Status stepped = pods_->step();
       EXPECT_TRUE(stepped.has_value()) << stepped.error().to_string();
@@ -353,7 +352,7 @@ TEST_F(PodsTest, a_mistyped_template_does_not_stop_other_pods) {
   ASSERT_TRUE(store_->create(Object(odd)).has_value());
   ASSERT_TRUE(store_->remove(pod(0).key(), "").has_value());
   for (int i = 0; i < 5; ++i) {
-    EXPECT_FALSE(StatefulSets(*store_).reconcile().has_value());
+    EXPECT_FALSE(reconcile_stateful_sets(*store_).has_value());
     static_cast<void>(pods_->step());
   }
   EXPECT_FALSE(pods_->step().has_value());

@@ -12,22 +12,18 @@ namespace {
 constexpr size_t kCopyBytes = 256u << 10;
 
 // Also copies what the process writes meanwhile. `bytes_max` limits the total, because the process may write faster.
-Status copy_from(const io::File& log, uint64_t from, uint64_t bytes_max, io::File& into) {
+Status keep_end(io::FileSystem& fs, const io::File& log, uint64_t from, uint64_t bytes_max, const std::string& path) {
+  TRY_ASSIGN(const auto former, fs.open(path, io::OpenMode::create));
+  TRY(former->truncate(0));
   std::vector<std::byte> piece(kCopyBytes);
   for (uint64_t copied = 0; copied < bytes_max;) {
     TRY_ASSIGN(const size_t read, log.read_at(from + copied, piece));
     if (read == 0) break;
     const std::array<BytesView, 1> pieces{BytesView(piece).first(read)};
-    TRY(into.write_at(copied, pieces));
+    TRY(former->write_at(copied, pieces));
     copied += read;
   }
   return ok();
-}
-
-Status keep_end(io::FileSystem& fs, const io::File& log, uint64_t from, uint64_t bytes_max, const std::string& path) {
-  TRY_ASSIGN(const auto former, fs.open(path, io::OpenMode::create));
-  TRY(former->truncate(0));
-  return copy_from(log, from, bytes_max, *former);
 }
 
 std::string last_bytes(io::FileSystem& fs, const std::string& path, size_t bytes_max) {

@@ -23,8 +23,8 @@ constexpr int64_t kReplicasMax = 1000;
 
 const Json& member(const Json& object, std::string_view name) {
   static const Json nothing = Json::object();
-  const auto found = object.is_object() ? object.find(name) : object.end();
-  return !object.is_object() || found == object.end() ? nothing : *found;
+  const auto found = object.find(name);
+  return found == object.end() ? nothing : *found;
 }
 
 Json owner_reference(const Object& set) {
@@ -85,61 +85,18 @@ Object without_owner(const Object& object, const std::string& uid) {
   return Object(std::move(freed));
 }
 
-// Ignores errors from concurrent changes. The next pass decides again.
-template <class T>
-Status unless_raced(const Result<T>& result) {
-  if (result) return ok();
-  const Errc code = result.error().code;
-  return code == Errc::conflict || code == Errc::already_exists || code == Errc::not_found ? ok()
-                                                                                           : Status(result.error());
-}
-
-}  // namespace
-
-Status StatefulSets::reconcile() {
-  TRY_ASSIGN(const std::vector<Object> sets, client_.list("StatefulSet", "", {}));
-  Status first = ok();
-  for (const Object& set : sets) {
-    if (set.is_deleting()) continue;
-    Status done = kube::guarded([&] { return reconcile(set); });
-    if (!done && first) first = std::move(done);
-  }
-  return first;
-}
-
-Status StatefulSets::reconcile(const Object& set) {
-  const int64_t replicas = std::min(set.number_at({"spec", "replicas"}, 1), kReplicasMax);
-  const std::string revision = revision_of(set);
-  TRY_ASSIGN(const std::vector<Object> all, client_.list("Pod", set.name_space(), {}));
-  std::map<int64_t, Object> pods;
-  for (const Object& pod : all) {
-    if (pod.is_owned_by(set.uid()) && ordinal_of(set, pod) >= 0) pods.emplace(ordinal_of(set, pod), pod);
-  }
-  for (int64_t ordinal = 0; ordinal < replicas; ++ordinal) {
-    TRY_ASSIGN(const bool has_claims, make_claims(set, ordinal));
-    if (has_claims && !pods.contains(ordinal)) TRY(unless_raced(client_.create(pod_of(set, ordinal, revision))));
-  }
-  std::vector<Object> counted;
-  for (auto it = pods.rbegin(); it != pods.rend(); ++it) {
-    if (it->first >= replicas && !it->second.is_deleting()) {
-      TRY(unless_raced(client_.remove(it->second.key(), it->second.uid())));
-    }
-    counted.push_back(it->second);
-  }
-  return write_status(set, counted, revision);
-}
-
-Result<bool> StatefulSets::make_claims(const Object& set, int64_t ordinal) {
+// Returns false while an old claim is being deleted: a pod that used it would lose its data later.
+Result<bool> make_claims(kube::Client& client, const Object& set, int64_t ordinal) {
   const Json& spec = member(set.json(), "spec");
   for (const Json& pattern : member(spec, "volumeClaimTemplates")) {
     const std::string name = claim_name(pattern, set, ordinal);
-    const Result<Object> present = client_.get({"PersistentVolumeClaim", set.name_space(), name});
+    const Result<Object> present = client.get({"PersistentVolumeClaim", set.name_space(), name});
     if (present && present->is_deleting()) return false;
     const bool goes_with_set =
         member(spec, "persistentVolumeClaimRetentionPolicy").value("whenDeleted", "Retain") == "Delete";
     if (present) {
       if (!goes_with_set && present->is_owned_by(set.uid())) {
-        TRY(unless_raced(client_.update(without_owner(*present, set.uid()))));
+        TRY(unless_raced(client.update(without_owner(*present, set.uid()))));
       }
       continue;
     }
@@ -153,24 +110,60 @@ Result<bool> StatefulSets::make_claims(const Object& set, int64_t ordinal) {
                             {"kind", "PersistentVolumeClaim"},
                             {"metadata", metadata},
                             {"spec", member(pattern, "spec")}});
-    TRY(unless_raced(client_.create(claim)));
+    TRY(unless_raced(client.create(claim)));
   }
   return true;
 }
 
-Status StatefulSets::write_status(const Object& set, const std::vector<Object>& pods, const std::string& revision) {
+Status write_set_status(kube::Client& client, const Object& set, const std::vector<Object>& pods,
+                        const std::string& revision) {
   int64_t ready = 0;
   int64_t updated = 0;
   for (const Object& pod : pods) {
     if (pod.is_ready() && !pod.is_deleting()) ++ready;
     if (pod.label(kRevisionLabel) == revision) ++updated;
   }
-  return unless_raced(client_.update_status(set.with_status({{"observedGeneration", set.generation()},
-                                                             {"replicas", pods.size()},
-                                                             {"readyReplicas", ready},
-                                                             {"availableReplicas", ready},
-                                                             {"updatedReplicas", updated},
-                                                             {"updateRevision", revision}})));
+  return unless_raced(client.update_status(set.with_status({{"observedGeneration", set.generation()},
+                                                            {"replicas", pods.size()},
+                                                            {"readyReplicas", ready},
+                                                            {"availableReplicas", ready},
+                                                            {"updatedReplicas", updated},
+                                                            {"updateRevision", revision}})));
+}
+
+Status reconcile_set(kube::Client& client, const Object& set) {
+  const int64_t replicas = std::min(set.number_at({"spec", "replicas"}, 1), kReplicasMax);
+  const std::string revision = revision_of(set);
+  TRY_ASSIGN(const std::vector<Object> all, client.list("Pod", set.name_space(), {}));
+  std::map<int64_t, Object> pods;
+  for (const Object& pod : all) {
+    if (pod.is_owned_by(set.uid()) && ordinal_of(set, pod) >= 0) pods.emplace(ordinal_of(set, pod), pod);
+  }
+  for (int64_t ordinal = 0; ordinal < replicas; ++ordinal) {
+    TRY_ASSIGN(const bool has_claims, make_claims(client, set, ordinal));
+    if (has_claims && !pods.contains(ordinal)) TRY(unless_raced(client.create(pod_of(set, ordinal, revision))));
+  }
+  std::vector<Object> counted;
+  for (auto it = pods.rbegin(); it != pods.rend(); ++it) {
+    if (it->first >= replicas && !it->second.is_deleting()) {
+      TRY(unless_raced(client.remove(it->second.key(), it->second.uid())));
+    }
+    counted.push_back(it->second);
+  }
+  return write_set_status(client, set, counted, revision);
+}
+
+}  // namespace
+
+Status reconcile_stateful_sets(kube::Client& client) {
+  TRY_ASSIGN(const std::vector<Object> sets, client.list("StatefulSet", "", {}));
+  Status first = ok();
+  for (const Object& set : sets) {
+    if (set.is_deleting()) continue;
+    Status done = kube::guarded([&] { return reconcile_set(client, set); });
+    if (!done && first) first = std::move(done);
+  }
+  return first;
 }
 
 }  // namespace millrace::local

@@ -15,20 +15,16 @@ inline constexpr std::string_view kVolumeFinalizer = "millrace.dev/local-volume"
 // Pods 0…N-1 are created at once (Parallel), surplus pods are deleted from the highest, claims are created and kept,
 // and the status is updated. A pod keeps its template until someone deletes the pod (OnDelete). There is no thread and
 // no state: each call starts from the current objects.
-class StatefulSets {
- public:
-  explicit StatefulSets(kube::Client& client) : client_(client) {}
-  // Returns the first error; the other StatefulSets are still processed. Conflicts are not errors: the next call
-  // decides again.
-  Status reconcile();
+// It returns the first error; the other StatefulSets are still processed. Conflicts are not errors: the next call
+// decides again.
+Status reconcile_stateful_sets(kube::Client& client);
 
- private:
-  Status reconcile(const kube::Object& set);
-  // Returns false while an old claim is being deleted: a pod that used it would lose its data later.
-  Result<bool> make_claims(const kube::Object& set, int64_t ordinal);
-  Status write_status(const kube::Object& set, const std::vector<kube::Object>& pods, const std::string& revision);
-
-  kube::Client& client_;
-};
+// Ignores errors from concurrent changes. The next pass decides again.
+template <class T>
+Status unless_raced(const Result<T>& result) {
+  if (result) return ok();
+  const Errc code = result.error().code;
+  return code == Errc::conflict || code == Errc::already_exists || code == Errc::not_found ? ok() : result.error();
+}
 
 }  // namespace millrace::local

@@ -16,8 +16,6 @@ class StorePump {
 
   explicit StorePump(Store& store);
   ~StorePump();
-  StorePump(const StorePump&) = delete;
-  StorePump& operator=(const StorePump&) = delete;
 
  private:
   void run();

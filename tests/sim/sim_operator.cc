@@ -62,7 +62,6 @@ SimOperator::SimOperator(Cluster& cluster, uint64_t seed)
                              TRY(api::check_object(filled, before));
                              return filled;
                            }}));
-  sets_ = std::make_unique<local::StatefulSets>(*store_);
   pods_ = std::make_unique<local::Pods>(local::PodsOptions{
       .directory = "/operator",
       .program_directory = "",
@@ -105,7 +104,7 @@ void SimOperator::begin_operator() {
 void SimOperator::look() {
   ENSURE(store_->pump());
   if (is_checking_) return cluster_.world().later(kLookInterval, [this] { look(); });
-  ENSURE(sets_->reconcile());
+  ENSURE(local::reconcile_stateful_sets(*store_));
   static_cast<void>(static_cast<bool>(pods_->step()));  // the status of a pod reports why it cannot start
   ENSURE(store_->pump());
   while (engine_->work_once()) {

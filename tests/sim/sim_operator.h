@@ -52,7 +52,6 @@ class SimOperator {
   SimPorts ports_;
   SimAdminConnector brokers_;
   admin::WireConnector kafka_;
-  std::unique_ptr<local::StatefulSets> sets_;
   std::unique_ptr<local::Pods> pods_;
   std::unique_ptr<kube::FaultyClient> api_;  // the operator's way to the store
   std::unique_ptr<controller::Engine> engine_;

@@ -61,7 +61,7 @@ Json footprint(const api::KafkaCluster& cluster) {
       result["files"][name.starts_with(hash) ? name.substr(hash.size()) : name] = text;
     }
   }
-  EXPECT_TRUE(local::StatefulSets(*store).reconcile().has_value());
+  EXPECT_TRUE(local::reconcile_stateful_sets(*store).has_value());
   const std::vector<kube::Object> pods = *store->list("Pod", "", {});
   for (const kube::Object& pod : pods) {
     const local::Ports ports = local::wanted_ports(pod);
