@@ -11,7 +11,6 @@
 #include "operator/app/operator_runtime.h"
 #include "operator/local/node.h"
 #include "operator/local/store.h"
-#include "operator/local/store_pump.h"
 
 namespace millrace::cli {
 

@@ -1,11 +1,9 @@
 operator_library(local
   SRCS
-    apply_merge.cc
     node.cc
     object_files.cc
     object_rules.cc
     pod_command.cc
-    pod_names.cc
     pod_ports.cc
     pod_volumes.cc
     pods.cc
@@ -13,7 +11,6 @@ operator_library(local
     process_log.cc
     stateful_sets.cc
     store.cc
-    store_pump.cc
     store_watch.cc
     store_write.cc
   TESTS

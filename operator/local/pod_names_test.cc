@@ -1,6 +1,6 @@
-#include "operator/local/pod_names.h"
-
 #include <gtest/gtest.h>
+
+#include "operator/local/pod_command.h"
 
 namespace millrace::local {
 namespace {

@@ -7,7 +7,7 @@
 #include "broker/http/client.h"
 #include "operator/kube/guarded.h"
 #include "operator/kube/time.h"
-#include "operator/local/pod_names.h"
+#include "operator/local/pod_command.h"
 #include "operator/local/process_log.h"
 #include "operator/local/stateful_sets.h"
 

@@ -1,11 +1,14 @@
 #pragma once
 
+#include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
 #include <string>
 #include <string_view>
+#include <thread>
 #include <vector>
 
 #include "broker/base/clock.h"
@@ -112,6 +115,23 @@ class Store final : public kube::Client {
   int64_t revision_ GUARDED_BY(mutex_) = -1;  // revision of objects_; -1: unknown
   std::map<ObjectKey, StoredObject> objects_ GUARDED_BY(mutex_);
   std::vector<std::shared_ptr<Subscription>> subscriptions_ GUARDED_BY(mutex_);
+};
+
+// The thread that calls Store::pump(): at once after changes of this process, and every kPollInterval for changes of
+// other processes. The destructor stops it.
+class StorePump {
+ public:
+  static constexpr std::chrono::milliseconds kPollInterval{50};
+
+  explicit StorePump(Store& store);
+  ~StorePump();
+
+ private:
+  void run();
+
+  Store& store_;
+  std::atomic<bool> stopping_{false};
+  std::thread thread_;
 };
 
 }  // namespace millrace::local

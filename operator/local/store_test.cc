@@ -5,7 +5,6 @@
 
 #include "operator/api/schema.h"
 #include "operator/local/object_rules.h"
-#include "operator/local/store_pump.h"
 #include "operator/local/store_test_support.h"
 
 namespace millrace::local {

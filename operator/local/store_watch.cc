@@ -1,3 +1,4 @@
+#include "broker/base/logger.h"
 #include "operator/local/store.h"
 
 namespace millrace::local {
@@ -132,6 +133,25 @@ void Store::interrupt() {
   const MutexLock lock(mutex_);
   interrupted_ = true;
   changed_.notify_all();
+}
+
+StorePump::StorePump(Store& store) : store_(store), thread_([this] { run(); }) {}
+
+StorePump::~StorePump() {
+  stopping_ = true;
+  store_.interrupt();
+  thread_.join();
+}
+
+void StorePump::run() {
+  const Logger log("local");
+  bool was_failing = false;
+  while (!stopping_) {
+    const Status pumped = store_.pump();
+    if (!pumped && !was_failing) log.error("cannot read objects", {{"error", pumped.error().to_string()}});
+    was_failing = !pumped;
+    store_.wait_for_change(kPollInterval);
+  }
 }
 
 }  // namespace millrace::local
