@@ -13,15 +13,6 @@ namespace millrace::local {
 using kube::Json;
 using kube::Object;
 
-namespace {
-
-bool same_names(const Ports& a, const Ports& b) {
-  return std::equal(a.begin(), a.end(), b.begin(), b.end(),
-                    [](const auto& x, const auto& y) { return x.first == y.first; });
-}
-
-}  // namespace
-
 Result<bool> Pods::give_ports(const std::vector<Object>& pods) {
   bool changed = false;
   Status first = ok();
@@ -46,8 +37,9 @@ Result<bool> Pods::give_ports(const std::vector<Object>& pods) {
 Result<bool> Pods::give_ports(const Object& pod, const std::vector<Object>& pods) {
   const Ports wanted = wanted_ports(pod);
   const Ports given = given_ports(pod);
-  Ports before = given;
-  if (!same_names(before, wanted)) before = remembered_ports(pod.key());
+  const bool has_same_names =
+      std::ranges::equal(given, wanted, {}, &Ports::value_type::first, &Ports::value_type::first);
+  const Ports before = has_same_names ? given : remembered_ports(pod.key());
   std::set<uint16_t> taken;
   for (const Object& other : pods) {
     if (other.uid() == pod.uid()) continue;

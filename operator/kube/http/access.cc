@@ -141,13 +141,6 @@ std::vector<std::string> texts(const Json& list) {
   return result;
 }
 
-Result<ExecPlugin::Input> read_input(const Entry& user, const std::string& mode) {
-  if (mode == "Never") return ExecPlugin::Input::never;
-  if (mode == "Always") return ExecPlugin::Input::always;
-  if (mode.empty() || mode == "IfAvailable") return ExecPlugin::Input::if_available;
-  return wrong(user.words, "exec has interactiveMode " + mode + "; use Never, IfAvailable or Always");
-}
-
 Result<ExecPlugin> read_exec(const Entry& user) {
   const Json& given = user.value["exec"];
   if (!value_at(given, {"command"}).is_string()) {
@@ -158,7 +151,11 @@ Result<ExecPlugin> read_exec(const Entry& user) {
                     .api_version = word(given, "apiVersion"),
                     .install_hint = word(given, "installHint")};
   if (plugin.api_version.empty()) plugin.api_version = "client.authentication.k8s.io/v1";
-  TRY_ASSIGN(plugin.input, read_input(user, word(given, "interactiveMode")));
+  if (const std::string mode = word(given, "interactiveMode"); mode == "Never" || mode == "Always") {
+    plugin.input = mode == "Never" ? ExecPlugin::Input::never : ExecPlugin::Input::always;
+  } else if (!mode.empty() && mode != "IfAvailable") {
+    return wrong(user.words, "exec has interactiveMode " + mode + "; use Never, IfAvailable or Always");
+  }
   if (plugin.argv[0].find('/') != std::string::npos && plugin.argv[0].front() != '/') {
     plugin.argv[0] = io::join_path(io::parent_path(user.file), plugin.argv[0]);
   }
@@ -178,13 +175,6 @@ Status read_impersonation(const Entry& user, Impersonation& as) {
   }
   const bool is_alone = as.user.empty() && !(as.uid.empty() && as.groups.empty() && as.extra.empty());
   return is_alone ? Status(wrong(user.words, "as-uid, as-groups and as-user-extra need a user in as")) : ok();
-}
-
-Result<OidcLogin> read_auth_provider(const Entry& user) {
-  const Json& provider = user.value["auth-provider"];
-  const std::string name = word(provider, "name");
-  if (name == "oidc") return OidcLogin{.id_token = word(provider.value("config", Json()), "id-token")};
-  return wrong(user.words, "the auth-provider '" + name + "' is not supported; as in kubectl, use oidc or exec");
 }
 
 Status read_user(const Kubeconfig& config, const Entry& user, Access& access) {
@@ -208,9 +198,12 @@ Status read_user(const Kubeconfig& config, const Entry& user, Access& access) {
   if (user.value.contains("exec") && !user.value["exec"].is_null()) {
     TRY_ASSIGN(access.exec, read_exec(user));
   }
-  if (user.value.contains("auth-provider") && !user.value["auth-provider"].is_null()) {
+  if (const Json& provider = value_at(user.value, {"auth-provider"}); !provider.is_null()) {
     if (access.exec) return wrong(user.words, "exec and auth-provider cannot be combined");
-    TRY_ASSIGN(access.oidc, read_auth_provider(user));
+    if (const std::string name = word(provider, "name"); name != "oidc") {
+      return wrong(user.words, "the auth-provider '" + name + "' is not supported; as in kubectl, use oidc or exec");
+    }
+    access.oidc = OidcLogin{.id_token = word(value_at(provider, {"config"}), "id-token")};
   }
   return ok();
 }
