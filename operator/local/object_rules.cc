@@ -1,9 +1,10 @@
 #include "operator/local/object_rules.h"
 
-#include <ctime>
+#include <algorithm>
 #include <nlohmann/json.hpp>
 
 #include "broker/base/strings.h"
+#include "broker/base/url.h"
 #include "operator/kube/kinds.h"
 #include "operator/kube/time.h"
 
@@ -14,26 +15,15 @@ using kube::Object;
 
 namespace {
 
-constexpr std::array kServerFields{"uid",
-                                   "creationTimestamp",
-                                   "generation",
-                                   "namespace",
-                                   "deletionTimestamp",
-                                   "deletionGracePeriodSeconds",
-                                   "resourceVersion"};
+constexpr std::array kServerFields{
+    "uid", "creationTimestamp", "generation", "deletionTimestamp", "deletionGracePeriodSeconds", "resourceVersion"};
 
 // RFC 1123 subdomain. The API server requires it for most names, and it makes a name safe as a file name.
 bool is_legal_name(std::string_view name) {
-  if (name.empty() || name.size() > kNameLengthMax) return false;
-  const auto is_alphanumeric = [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); };
-  char before = '.';
-  for (const char c : name) {
-    if (!is_alphanumeric(c) && c != '-' && c != '.') return false;
-    if (!is_alphanumeric(c) && c == '.' && !is_alphanumeric(before)) return false;
-    if (c == '-' && before == '.') return false;
-    before = c;
-  }
-  return is_alphanumeric(before);
+  const auto is_label = [](std::string_view part) {
+    return !part.empty() && is_alphanumeric(part, "-") && trim(part, "-") == part;
+  };
+  return name.size() <= kNameLengthMax && to_lower(name) == name && std::ranges::all_of(split(name, '.'), is_label);
 }
 
 std::string hex(const Uuid& uid) {
@@ -53,9 +43,68 @@ bool same_but_metadata(Json a, Json b) {
   return a == b;
 }
 
+using Owners = std::vector<const Json*>;  // values at this path that other managers applied; never null
+
+Owners below(const Owners& owners, const std::string& name) {
+  Owners result;
+  for (const Json* owner : owners) {
+    if (owner->is_object() && owner->contains(name)) result.push_back(&(*owner)[name]);
+  }
+  return result;
+}
+
+// Removes from `live` each field that is in `previous`, but not in `wanted` or in `others`.
+void release(Json& live, const Json& previous, const Json* wanted, const Owners& others) {
+  for (const auto& [name, before] : previous.items()) {
+    const auto member = live.find(name);
+    if (member == live.end()) continue;
+    const Json* still = wanted != nullptr && wanted->is_object() && wanted->contains(name) ? &(*wanted)[name] : nullptr;
+    const Owners owners = below(others, name);
+    if (before.is_object() && member->is_object()) {
+      release(*member, before, still, owners);
+      if (still == nullptr && owners.empty() && member->empty()) live.erase(member);
+    } else if (still == nullptr && owners.empty()) {
+      live.erase(member);
+    }
+  }
+}
+
+void assign(Json& live, const Json& wanted) {
+  for (const auto& [name, value] : wanted.items()) {
+    Json& member = live[name];
+    if (value.is_object()) {
+      if (!member.is_object()) member = Json::object();
+      assign(member, value);
+    } else {
+      member = value;
+    }
+  }
+}
+
+// Identifies an item of a list that several managers share. Owner references are equal if their uids are.
+Json identity(const Json& item) { return item.is_object() && item.contains("uid") ? item["uid"] : item; }
+
+bool contains(const Json& list, const Json& item) {
+  return std::any_of(list.begin(), list.end(), [&](const Json& one) { return identity(one) == identity(item); });
+}
+
+Json list_at(const Json& object, const char* name) {
+  const Json& list = kube::value_at(object, {"metadata", name});
+  return list.is_array() ? list : Json::array();
+}
+
+Json merged_list(const Json& live, const Json& previous, const Json& wanted) {
+  Json result = Json::array();
+  for (const Json& item : live) {
+    if (!contains(wanted, item) && !contains(previous, item)) result.push_back(item);
+  }
+  for (const Json& item : wanted) result.push_back(item);
+  return result;
+}
+
 }  // namespace
 
-Status check_identity(const Object& object) {
+Result<Object> identified(const Object& object) {
   const std::string name = object.name();
   const kube::Kind* kind = kube::find_kind(object.kind());
   if (kind == nullptr || kind->name != object.kind()) {
@@ -76,39 +125,42 @@ Status check_identity(const Object& object) {
   if (!space.empty() && (!is_legal_name(space) || space.find('.') != std::string::npos)) {
     return Error{Errc::invalid_argument, "metadata.namespace " + space + " is not a valid name"};
   }
-  return ok();
-}
-
-Object with_namespace(const Object& object) {
-  if (!object.name_space().empty()) return object;
+  if (!space.empty()) return object;
   Json value = object.json();
   value["metadata"]["namespace"] = kDefaultNamespace;
   return Object(std::move(value));
 }
 
-Object as_created(const Object& object, const Uuid& uid, Timestamp now) {
+kube::ObjectKey with_namespace(kube::ObjectKey key) {
+  if (key.name_space.empty()) key.name_space = kDefaultNamespace;
+  return key;
+}
+
+Object as_applied(const Object& object) {
   Json value = object.json();
+  value.erase("status");
+  for (const char* name : kServerFields) value["metadata"].erase(name);
+  value["metadata"].erase("managedFields");
+  return Object(std::move(value));
+}
+
+Object as_created(const Object& object, const Uuid& uid, Timestamp now) {
+  Json value = as_applied(object).json();
   Json& metadata = value["metadata"];
-  const std::string space = object.name_space();
-  for (const char* name : kServerFields) metadata.erase(name);
-  metadata.erase("managedFields");
-  metadata["namespace"] = space;
+  metadata["namespace"] = object.name_space();
   metadata["uid"] = hex(uid);
   metadata["generation"] = 1;
   metadata["creationTimestamp"] = kube::time_text(now);
-  value.erase("status");
   return Object(std::move(value));
 }
 
 Result<Object> as_replaced(const Object& before, const Object& wanted) {
-  Json value = wanted.json();
+  Json value = as_applied(wanted).json();
   Json& metadata = value["metadata"];
+  metadata["namespace"] = before.name_space();
   for (const char* name : kServerFields) {
-    metadata.erase(name);
     if (before.has({"metadata", name})) metadata[name] = before.json()["metadata"][name];
   }
-  metadata.erase("managedFields");
-  value.erase("status");
   if (before.has({"status"})) value["status"] = before.json()["status"];
   if (before.is_deleting() && metadata.contains("finalizers")) {
     for (const Json& finalizer : metadata["finalizers"]) {
@@ -137,5 +189,27 @@ Object with_resource_version(const Object& object, int64_t revision) {
 }
 
 bool has_finalizers(const Object& object) { return !object.at({"metadata", "finalizers"}).empty(); }
+
+Object merged(const StoredObject& before, const Object& wanted, std::string_view manager) {
+  const Json& live = before.object.json();
+  const auto mine = before.applied.find(std::string(manager));
+  const Json previous = mine == before.applied.end() ? Json::object() : mine->second.json();
+  Owners others;
+  for (const auto& [name, applied] : before.applied) {
+    if (name != manager) others.push_back(&applied.json());
+  }
+  Json result = live;
+  release(result, previous, &wanted.json(), others);
+  assign(result, wanted.json());
+  for (const char* name : {"finalizers", "ownerReferences"}) {
+    Json list = merged_list(list_at(live, name), list_at(previous, name), list_at(wanted.json(), name));
+    if (list.empty()) {
+      result["metadata"].erase(name);
+    } else {
+      result["metadata"][name] = std::move(list);
+    }
+  }
+  return Object(std::move(result));
+}
 
 }  // namespace millrace::local

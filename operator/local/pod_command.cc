@@ -52,32 +52,34 @@ using Variables = std::vector<std::pair<std::string, std::string>>;
 std::string expand(std::string_view given, const Variables& variables) {
   std::string result;
   for (size_t i = 0; i < given.size(); ++i) {
-    if (given[i] != '$' || i + 1 == given.size()) {
-      result += given[i];
-      continue;
-    }
-    if (given[i + 1] == '$') {
-      result += '$';
-      ++i;
-      continue;
-    }
-    const size_t end = given.find(')', i);
-    const std::string_view name =
-        given[i + 1] == '(' && end != std::string_view::npos ? given.substr(i + 2, end - i - 2) : std::string_view();
+    const std::string_view rest = given.substr(i);
+    const size_t end = rest.starts_with("$(") ? rest.find(')') : std::string_view::npos;
+    const std::string_view name = end == std::string_view::npos ? "" : rest.substr(2, end - 2);
     const auto found =
         std::find_if(variables.rbegin(), variables.rend(), [&](const auto& one) { return one.first == name; });
-    if (name.empty() || found == variables.rend()) {
-      result += '$';
-      continue;
+    if (!name.empty() && found != variables.rend()) {
+      result += found->second;
+      i += end;
+    } else {
+      result += given[i];
+      if (rest.starts_with("$$")) ++i;
     }
-    result += found->second;
-    i = end;
   }
   return result;
 }
 
 bool is_path_character(char c) {
   return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '/' || c == '.' || c == '_' || c == '-';
+}
+
+bool is_label_character(char c) { return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '-'; }
+
+// The name of the port that has this number in the pod's template.
+std::string name_of_port(const kube::Object& pod, uint16_t number) {
+  for (const auto& [name, port] : wanted_ports(pod)) {
+    if (port == number) return name;
+  }
+  return "";
 }
 
 }  // namespace
@@ -121,11 +123,7 @@ uint16_t preferred_port(const Object& pod, uint16_t wanted) {
 
 Ports given_ports(const Object& pod) { return parse_ports(pod.annotation(kPortsAnnotation)); }
 
-std::string ports_text(const Ports& ports) {
-  Json result = Json::object();
-  for (const auto& [name, port] : ports) result[name] = port;
-  return result.dump();
-}
+std::string ports_text(const Ports& ports) { return Json(ports).dump(); }
 
 Ports parse_ports(std::string_view given) {
   Ports result;
@@ -216,6 +214,31 @@ Probe readiness_of(const Object& pod, const Ports& ports) {
 std::chrono::seconds grace_of(const Object& pod) {
   const int64_t given = pod.number_at({"spec", "terminationGracePeriodSeconds"}, kGraceSecondsDefault);
   return std::chrono::seconds(std::clamp<int64_t>(given, 0, kSecondsMax));
+}
+
+Result<std::string> with_local_addresses(std::string_view text, const kube::Object& pod, const PortsOf& ports_of) {
+  const std::string service = pod.text_at({"spec", "subdomain"});
+  if (service.empty()) return std::string(text);
+  const std::string domain = "." + service + "." + pod.name_space() + ".svc:";
+  std::string result;
+  size_t done = 0;  // bytes of `text` that `result` covers
+  for (size_t at = text.find(domain); at != std::string_view::npos; at = text.find(domain, at + 1)) {
+    size_t begin = at;
+    while (begin > done && is_label_character(text[begin - 1])) --begin;
+    std::string_view rest = text.substr(at + domain.size());
+    const std::optional<uint16_t> number = take_number<uint16_t>(rest);
+    const std::string port = number ? name_of_port(pod, *number) : std::string();
+    if (begin == at || port.empty()) continue;
+    const std::string name(text.substr(begin, at - begin));
+    const std::optional<Ports> ports = ports_of({"Pod", pod.name_space(), name});
+    if (!ports || !ports->contains(port)) {
+      return Error{Errc::not_found, "the address of pod " + name + " is not known yet"};
+    }
+    result.append(text.substr(done, begin - done)).append(kLocalHost).append(":");
+    result.append(std::to_string(ports->at(port)));
+    done = text.size() - rest.size();
+  }
+  return result.append(text.substr(done));
 }
 
 }  // namespace millrace::local
