@@ -169,6 +169,8 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
       const bool is_ready = pod.condition("Ready") != nullptr && pod.condition("Ready")->value("status", "") == "True";
       pods += " " + pod.name() + "=" + World::cpu_of(pod) + (is_ready ? "" : "(down)");
     }
+    const kube::Object cluster = world_.all("KafkaCluster").at(0);
+    pods += "; " + cluster.condition_text("Ready", "reason") + " " + cluster.condition_text("RolloutFailed", "message");
     if (pods != std::exchange(last_pods_, pods)) log("pods" + pods);
     check_status_is_recent();
     if (cpu_ != std::exchange(last_cpu_, cpu_)) world_.restarted_with.clear();  // The user may try it again.
@@ -179,15 +181,17 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
            one.condition(type)->value("observedGeneration", int64_t{0}) == one.generation();
   }
 
-  // A bad spec can keep a lost cluster from starting again.
-  bool is_cluster_down() {
-    const kube::Object cluster = world_.all("KafkaCluster").at(0);
-    return is(cluster, "Stalled") && !is(cluster, "Available");
+  // A bad spec can keep lost brokers or workers from starting again.
+  bool is_down(const char* kind) {
+    const kube::Object one = world_.all(kind).at(0);
+    return is(one, "Stalled") && !is(one, "Available") &&
+           (one.condition("Available") != nullptr || one.number_at({"status", "readyReplicas"}) == 0);
   }
 
   // Why the resource is neither as specified nor stalled; "" if it is one of them.
   std::string why_unsettled(const kube::Object& one) {
-    if (one.is_deleting() && !(is(one, "Stalled") && is_cluster_down())) return "its deletion does not end";
+    const bool may_wait = is_down("KafkaCluster") || (one.kind() == "KafkaConnector" && is_down("KafkaConnect"));
+    if (one.is_deleting() && !(is(one, "Stalled") && may_wait)) return "its deletion does not end";
     const Json spec = one.json()["spec"];
     const std::string kind = one.kind();
     const std::string reason = one.condition("Ready") == nullptr ? "" : one.condition("Ready")->value("reason", "");
@@ -206,9 +210,8 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
       matches = topic && topic->partition_count() == spec["partitions"] &&
                 world_.kafka.config(topic->name)["retention.ms"] == spec["config"]["retention.ms"].dump();
     } else if (kind == "KafkaGroup") {
-      const admin::Config stored =
-          kafka_->describe_config({admin::ConfigResource::Type::group, spec["groupName"]}).value();
-      matches = stored.contains(spec["config"].begin().key());
+      const auto stored = kafka_->describe_config({admin::ConfigResource::Type::group, spec["groupName"]});
+      matches = stored && stored->contains(spec["config"].begin().key());
     } else if (kind == "KafkaUser") {
       const auto secret = world_.store->get({"Secret", one.name_space(), one.name() + "-kafka"});
       const auto user = world_.kafka.user(spec["username"]);
@@ -243,7 +246,7 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
       if (pod && is(cluster, "Ready") && !claim.annotation("millrace.dev/replace").empty())
         return "claim " + claim.name() + " is not replaced: " + cluster.json()["status"].dump();
     }
-    if (is_cluster_down()) return "";
+    if (is_down("KafkaCluster")) return "";
     for (const auto& [name, mirror] : world_.mirrors.mirrors) {
       if (mirror.state == "Copying" && !world_.store->get({"KafkaMirror", "default", name}))
         return "mirror " + name + " goes on copying";

@@ -248,9 +248,7 @@ class World {
   }
 
   void run(Life& life, bool is_a_broker_down) {
-    if (store->get(life.key)->is_deleting()) {
-      end(life);
-    } else if (zone_of(life.ordinal) == lost_zone) {
+    if (store->get(life.key)->is_deleting() || zone_of(life.ordinal) == lost_zone) {
       set_up(life, false);
     } else if (life.cpu != "900" && clock.wall_ms() > std::max(life.since_ms, life.backs_off_until_ms)) {
       const bool crashes = life.cpu == "1m" || (life.cpu == "2m" && life.is_broker && life.is_up && is_a_broker_down);
@@ -302,6 +300,9 @@ class World {
         if (is_wanted && has_served)
           restarted_with[lives_.at(key.name).cpu + " " + desired::template_hash_of(set)].insert(ordinal);
       }
+    }
+    for (auto& [name, life] : lives_) {  // The operator has decided this before any fault of this tick.
+      if (const auto pod = store->get(life.key); pod && pod->is_deleting()) end(life);
     }
     const auto is_down = [](const auto& one) { return one.second.is_broker && !one.second.is_up; };
     const bool is_a_broker_down = std::ranges::any_of(lives_, is_down);

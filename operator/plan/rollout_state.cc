@@ -98,6 +98,27 @@ void RolloutState::write(kube::Json& stored) const {
   if (has_failed()) stored.update({{"evidence", failure}, {"whyPaused", why_paused}});
 }
 
+bool is_stuck(const PodFacts& pod, int64_t now_ms, bool may_wait) {
+  constexpr std::chrono::minutes kCrashLoopMax{2};
+  constexpr int64_t kReportDelayMs = 10'000, kShortRunMs = 120'000, kRestartsMin = 5;
+  if (pod.is_deleting) return !pod.is_held && has_lasted(pod.ends_ms, kStartMax, now_ms);
+  if (pod.is_ready) return false;
+  if (pod.obstacle == Obstacle::no_node || pod.obstacle == Obstacle::refused)
+    return has_lasted(pod.since_ms, kRefusalMax, now_ms);
+  // The first crash may be what made the pod unready.
+  if (pod.crash && !has_lasted(pod.crash->at_ms, kStartMax, now_ms) &&
+      (pod.has_ended || pod.crash->at_ms > pod.unready_ms + kReportDelayMs)) {
+    if (pod.crash->is_from_outside) return has_lasted(pod.unready_ms, kStartMax, now_ms);
+    // It may also become ready between its crashes.
+    const bool flaps = pod.restarts >= kRestartsMin && pod.crash->ran_ms >= 0 && pod.crash->ran_ms < kShortRunMs;
+    return flaps || has_lasted(pod.unready_ms, kCrashLoopMax, now_ms);
+  }
+  // Until it starts a pod again, the local backend reports its last stop.
+  const bool is_expected =
+      pod.obstacle == Obstacle::not_ready ? may_wait : pod.trouble.ends_with("the local cluster is stopped");
+  return !is_expected && has_lasted(pod.since_ms, kStartMax, now_ms);
+}
+
 bool has_crashed_since(const PodFacts& pod, int64_t since_ms) {
   return pod.crash && pod.crash->at_ms / 1000 >= since_ms / 1000;  // Kubernetes reports whole seconds
 }

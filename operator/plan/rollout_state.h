@@ -10,7 +10,7 @@
 #include "operator/plan/plan.h"
 
 // What the rollouts of brokers, Connect workers and the console have in common: the phases, and the rules by which a
-// pod fails a change. Pure.
+// pod fails a change or is stuck. Pure.
 namespace millrace::plan {
 
 //   canary --pass_canary()--> updating --finish()--> finished
@@ -58,6 +58,16 @@ struct RolloutState {
 inline constexpr std::string_view kPauseIsAsked = "spec.rollout.onFailure is Pause";
 // How long Kubernetes may refuse to create a pod.
 inline constexpr int64_t kPodCreationTimeoutMs = 120'000;
+
+inline constexpr std::chrono::minutes kRefusalMax{5};  // a node autoscaler may add a node, and a registry may come back
+inline constexpr std::chrono::minutes kStartMax{10};   // logs take time to recover, and volumes to attach
+
+// False if `since_ms` is unknown.
+inline bool has_lasted(int64_t since_ms, std::chrono::minutes limit, int64_t now_ms) {
+  return since_ms >= 0 && std::chrono::milliseconds(now_ms - since_ms) >= limit;
+}
+// Whether the pod needs its user. With `may_wait`, a process that runs is expected to be unready for any time.
+bool is_stuck(const PodFacts& pod, int64_t now_ms, bool may_wait);
 
 bool has_crashed_since(const PodFacts& pod, int64_t since_ms);
 // "pod orders-kafka-1 crashed at 2026-01-31T10:00:00Z (OOMKilled)". The pod must have crashed.

@@ -4,6 +4,7 @@
 #include "operator/connect/workers/config_files.h"
 #include "operator/connect/workers/group_names.h"
 #include "operator/desired/names.h"
+#include "operator/kube/time.h"
 #include "operator/plan/cluster_plan.h"
 #include "operator/plan/rollout_state.h"
 
@@ -16,14 +17,22 @@ using plan::ConditionStatus;
 // None if all specified workers are ready, and there are no others.
 std::optional<plan::Condition> unready_workers(const Group& group, const WorkersState& observed,
                                                const WorkerLogin& login) {
+  if (!observed.has_all_pods() && observed.why_no_pod.empty())
+    return waiting("WaitingForWorkers", "the workers' pods are being created");
   if (!observed.has_all_pods()) {
-    return waiting("WaitingForWorkers", observed.why_no_pod.empty()
-                                            ? "the workers' pods are being created"
-                                            : "a pod cannot be created: " + observed.why_no_pod);
+    const kube::Object& connect = group.connect.object;
+    const auto since = kube::time_of(connect.condition_text(plan::kReady, "lastTransitionTime"));
+    const bool lasts = !connect.is_ready() && plan::has_lasted(since.value_or(-1), plan::kRefusalMax, observed.now_ms);
+    return (lasts ? stalled : waiting)("WaitingForWorkers", "a pod cannot be created: " + observed.why_no_pod);
   }
+  // Workers need the brokers to start.
+  const auto is_stuck = [&](const WorkerPod& pod) {
+    return observed.outage.empty() && !pod.is_deleting && plan::is_stuck(pod, observed.now_ms, /*may_wait=*/false);
+  };
+  const auto rank = [&](const WorkerPod& pod) { return std::pair(is_stuck(pod), pod.crash.has_value()); };
   const WorkerPod* worst = nullptr;
   for (const WorkerPod& pod : observed.pods) {
-    if (!pod.serves() && pod.ordinal < observed.replicas && (worst == nullptr || (pod.crash && !worst->crash)))
+    if (!pod.serves() && pod.ordinal < observed.replicas && (worst == nullptr || rank(pod) > rank(*worst)))
       worst = &pod;
   }
   if (worst == nullptr) {
@@ -45,7 +54,7 @@ std::optional<plan::Condition> unready_workers(const Group& group, const Workers
     words += ". Check that networkPolicyPeers of listener " + login.guarded_listener + " admits pods with the label " +
              workers_selector(group.connect.name);
   }
-  return waiting("WaitingForWorkers", words);
+  return (is_stuck(*worst) ? stalled : waiting)("WaitingForWorkers", words);
 }
 
 plan::Condition failed_rollout(const WorkersRecord& record) {
@@ -65,7 +74,7 @@ plan::Condition readiness_of_workers(const Group& group, const Responses& respon
     const plan::Condition failure = failed_rollout(outcome.record);
     return stalled(failure.reason, failure.message);
   }
-  if (restarts.outdated > 0) {
+  if (restarts.outdated > 0 && !(unready && unready->needs_user)) {
     const std::string wait = restarts.wait.empty() ? "" : "; the next restart waits until " + restarts.wait;
     return waiting("RollingOut", std::to_string(observed.replicas - restarts.outdated) + " of " +
                                      std::to_string(observed.replicas) + " workers are updated" +

@@ -9,6 +9,7 @@
 #include "operator/plan/cluster/cluster_quorum.h"
 #include "operator/plan/cluster_data.h"
 #include "operator/plan/cluster_plan.h"
+#include "operator/plan/rollout_state.h"
 
 namespace millrace::plan {
 namespace {
@@ -33,59 +34,22 @@ std::string pods_in_trouble(const api::KafkaCluster& cluster, const std::vector<
   return result;
 }
 
-using std::chrono::minutes;
-
-constexpr minutes kCrashLoopMax{2};
-constexpr minutes kRefusalMax{5};  // a node autoscaler may add a node, and a registry may come back
-constexpr minutes kStartMax{10};   // logs take time to recover, and volumes to attach
-
-bool has_lasted(int64_t since_ms, minutes limit, const ClusterObserved& observed) {
-  return since_ms >= 0 && std::chrono::milliseconds(observed.now_ms - since_ms) >= limit;
-}
-
-// Whether a process has ended after the pod stopped being ready. The first crash may be what made it unready.
-bool keeps_crashing(const PodFacts& pod, const ClusterObserved& observed) {
-  constexpr int64_t kReportDelayMs = 10'000;
-  return pod.crash && !has_lasted(pod.crash->at_ms, kStartMax, observed) &&
-         (pod.has_ended || pod.crash->at_ms > pod.unready_ms + kReportDelayMs);
-}
-
-bool is_stuck(const PodFacts& pod, const ClusterObserved& observed) {
-  if (pod.is_deleting) return !pod.is_held && has_lasted(pod.ends_ms, kStartMax, observed);
-  if (pod.is_ready) return false;
-  if (pod.obstacle == Obstacle::no_node || pod.obstacle == Obstacle::refused) {
-    return has_lasted(pod.since_ms, kRefusalMax, observed);
-  }
-  // A broker may also become ready between its crashes.
-  constexpr int64_t kRestartsMin = 5, kShortRunMs = 120'000;
-  if (pod.restarts >= kRestartsMin && pod.crash && !pod.crash->is_from_outside && pod.crash->ran_ms >= 0 &&
-      pod.crash->ran_ms < kShortRunMs && !has_lasted(pod.crash->at_ms, kCrashLoopMax, observed)) {
-    return true;
-  }
-  if (keeps_crashing(pod, observed)) {
-    return has_lasted(pod.unready_ms, pod.crash->is_from_outside ? kStartMax : kCrashLoopMax, observed);
-  }
-  // A restore takes as long as its downloads. Until it starts a pod again, the local backend reports its last stop.
-  const bool is_expected = pod.obstacle == Obstacle::not_ready ? unavailable_for_restore(observed.kafka).has_value()
-                                                               : pod.trouble.ends_with("the local cluster is stopped");
-  return !is_expected && has_lasted(pod.since_ms, kStartMax, observed);
-}
-
 // Only the status tells since when a block has been reported.
-bool has_lasted(const Block& block, minutes limit, const api::KafkaCluster& now, const ClusterObserved& observed) {
-  return has_lasted(blocked_since(now, block.rule, block.object).value_or(-1), limit, observed);
+bool has_blocked_for(const Block& block, std::chrono::minutes limit, const api::KafkaCluster& now,
+                     const ClusterObserved& observed) {
+  return has_lasted(blocked_since(now, block.rule, block.object).value_or(-1), limit, observed.now_ms);
 }
 
 bool keeps_pod_away(const Block& block, const api::KafkaCluster& now, const ClusterObserved& observed) {
-  if (block.rule == "ExternalAddress") return has_lasted(block, kStartMax, now, observed);
-  return (block.rule == "PodMade" || block.rule == "NoRoom") && has_lasted(block, kRefusalMax, now, observed);
+  if (block.rule == "ExternalAddress") return has_blocked_for(block, kStartMax, now, observed);
+  return (block.rule == "PodMade" || block.rule == "NoRoom") && has_blocked_for(block, kRefusalMax, now, observed);
 }
 
 // While all replicas are in sync, waiting does not change the controller's answer.
 bool is_refused_for_good(const Block& block, const api::KafkaCluster& now, const ClusterObserved& observed) {
   const auto lags = [](const metadata::BrokerReport& broker) { return broker.out_of_sync() > 0; };
   return (block.rule == "MinInsync" || block.rule == "NoOtherLeader") &&
-         std::ranges::none_of(observed.kafka.brokers, lags) && has_lasted(block, kStartMax, now, observed);
+         std::ranges::none_of(observed.kafka.brokers, lags) && has_blocked_for(block, kStartMax, now, observed);
 }
 
 }  // namespace
@@ -198,7 +162,9 @@ void report_stuck_brokers(const api::KafkaCluster& now, const ClusterObserved& o
     if (ready.message.find(cause) == std::string::npos) ready.message += "; " + cause;
   };
   for (const PodFacts& pod : observed.pods) {
-    if (is_stuck(pod, observed)) report("pod " + pod.name + ": " + why_not_ready(pod, now, observed));
+    // A restore takes as long as its downloads.
+    if (is_stuck(pod, observed.now_ms, unavailable_for_restore(observed.kafka).has_value()))
+      report("pod " + pod.name + ": " + why_not_ready(pod, now, observed));
   }
   for (const Block& block : plan.blocked_by) {
     if (keeps_pod_away(block, now, observed)) report(block.message);

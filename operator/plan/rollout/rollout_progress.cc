@@ -162,7 +162,12 @@ void note_progress(const api::KafkaCluster& now, const ClusterObserved& observed
     return pod.serves_with(record.revision) && !record.is_new(pod.ordinal);
   };
   for (const PodFacts& pod : observed.pods) {
-    if (record.is_under_way() && pod.serves_with(record.revision)) record.served.insert(pod.ordinal);
+    if (!record.is_under_way() || !pod.is_ready || pod.is_deleting) continue;
+    if (pod.template_hash == record.revision) {
+      record.served.insert(pod.ordinal);
+    } else if (!record.is_new(pod.ordinal)) {
+      record.healthy.insert(pod.ordinal);  // It was down when the rollout began.
+    }
   }
   record.has_served = record.has_served || std::ranges::any_of(observed.pods, serves);
   if (record.phase == RolloutPhase::canary) {
@@ -258,9 +263,9 @@ std::optional<RolloutRecord> begin_rollout(const Revision& next, const std::opti
     record.level = last->level;
     record.healthy = last->healthy;
     record.first_new = std::min(record.first_new, last->first_new);
-  } else if (present && works(*present, observed)) {
-    record.previous = present;
   }
+  if (!record.previous && !(last && last->has_failed()) && present && works(*present, observed))
+    record.previous = present;
   for (const PodFacts& pod : observed.pods) {
     if (pod.is_ready || pod.is_held) record.healthy.insert(pod.ordinal);
   }
