@@ -314,7 +314,7 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   if (left) cluster.replicas = left->brokers;
   if (cluster.is_deleting) return plan;  // the garbage collector deletes its objects
   free_claims(cluster, observed, plan);
-  release_pods(brokers_named_by(cluster, desired::kStoppedBrokers), observed, plan);
+  release_pods(brokers_named_by(cluster.object, desired::kStoppedBrokers), observed, plan);
   tell_of_crashes(cluster, observed, plan);
   if (const std::vector<SpecFault> found = faults(cluster, defaults); !found.empty()) {
     const std::string reason(found[0].reason);

@@ -57,19 +57,23 @@ struct ClusterMemory {
   std::optional<NodeNetworks> networks;
 };
 
+// Lets held pods go, unless the cluster's annotation keeps them stopped. It works without a plan for the cluster.
+Status release_held_pods(kube::Client& kube, kube::Object cluster) {
+  plan::ClusterObserved observed;
+  TRY_ASSIGN(observed.pods, observe_pods(kube, cluster.name_space(), cluster.name()));
+  Plan plan;
+  plan::release_pods(plan::brokers_named_by(cluster, desired::kStoppedBrokers), observed, plan);
+  return execute(plan, {.kube = kube}, cluster);
+}
+
 // Removes the finalizers from the pods of a deleted cluster.
 Status release_pods(const Services& services, const kube::ObjectKey& cluster) {
   const Result<bool> is_deleted = is_being_deleted(services.kube, cluster);
   if (is_deleted ? !*is_deleted : is_deleted.error().code == Errc::permission_denied) return ok();
   TRY(is_deleted);
   services.clients.forget(cluster);
-  plan::ClusterObserved observed;
-  TRY_ASSIGN(observed.pods, observe_pods(services.kube, cluster.name_space, cluster.name));
-  Plan plan;
-  plan::release_pods({}, observed, plan);
-  kube::Object gone(
-      Json{{"kind", cluster.kind}, {"metadata", {{"namespace", cluster.name_space}, {"name", cluster.name}}}});
-  return execute(plan, {.kube = services.kube}, gone);
+  const Json metadata{{"namespace", cluster.name_space}, {"name", cluster.name}};
+  return release_held_pods(services.kube, kube::Object(Json{{"kind", cluster.kind}, {"metadata", metadata}}));
 }
 
 // Reports why the steps of a plan do not bring the cluster further.
@@ -142,16 +146,16 @@ class ClusterPass {
       return Plan{.check_again = plan::kResync};
     }
     const Result<api::KafkaCluster> cluster = api::KafkaCluster::from(pass_.object);
-    if (!cluster) return invalid_spec(cluster.error());
+    if (!cluster) {
+      TRY(release_held_pods(kube_, pass_.object));
+      return invalid_spec(cluster.error());
+    }
     TRY_ASSIGN(plan::ClusterObserved objects, observe_objects(kube_, *cluster));
     // Kubernetes deletes the rest of a namespace only after its pods.
     if (std::ranges::any_of(objects.pods, &plan::PodFacts::is_held)) TRY(release_pods(services_, pass_.object.key()));
     const Result<KeptKeys> keys = choose_and_keep_keys(*cluster, objects);
     if (!keys) {
-      Plan releases;
-      objects.now_ms = pass_.now_ms;
-      plan::release_pods(plan::brokers_named_by(*cluster, desired::kStoppedBrokers), objects, releases);
-      TRY(execute(releases, {.kube = kube_}, pass_.object));
+      TRY(release_held_pods(kube_, pass_.object));
       return without_secrets(*cluster, keys.error());
     }
     for (const char* const kind : {"KafkaUser", "KafkaConnect"}) {

@@ -33,6 +33,16 @@ TEST_F(ObserveClusterTest, a_cluster_made_again_with_fewer_brokers_learns_from_i
   EXPECT_EQ(state("KafkaCluster", "orders"), "MissingVoters");
 }
 
+TEST(ObservePod, a_healthy_sidecar_does_not_hide_the_crashes_of_the_broker) {
+  const plan::PodFacts facts = facts_of_pod(kube::Object::parse(R"({"status": {"containerStatuses": [
+    {"name": "istio-proxy", "ready": true, "state": {"running": {}}},
+    {"name": "kafka", "ready": false, "restartCount": 2, "state": {"waiting": {"reason": "CrashLoopBackOff"}},
+     "lastState": {"terminated": {"reason": "OOMKilled"}}}]}})")
+                                                .value());
+  EXPECT_TRUE(facts.has_ended);
+  EXPECT_EQ(facts.trouble, "the process ended: OOMKilled");
+}
+
 TEST_F(ObserveClusterTest, what_keeps_a_pod_from_being_made_or_from_its_node_is_told) {
   apply(cluster("{replicas: 1}"));
   const kube::ObjectKey key{"KafkaCluster", "default", "orders"};

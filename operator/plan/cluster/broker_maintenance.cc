@@ -107,9 +107,9 @@ void finish_replacement(const api::KafkaCluster& now, const PodFacts& pod, const
 
 }  // namespace
 
-std::set<int32_t> brokers_named_by(const api::KafkaCluster& cluster, std::string_view annotation) {
-  const std::vector<std::string> named = split_list(cluster.object.annotation(annotation));
-  const int64_t brokers = std::min<int64_t>(cluster.object.number_at({"spec", "replicas"}), kBrokersMax);
+std::set<int32_t> brokers_named_by(const kube::Object& cluster, std::string_view annotation) {
+  const std::vector<std::string> named = split_list(cluster.annotation(annotation));
+  const int64_t brokers = std::min<int64_t>(cluster.number_at({"spec", "replicas"}), kBrokersMax);
   std::set<int32_t> ids;
   for (int32_t id = 0; id < brokers && !named.empty(); ++id) {
     if (std::ranges::find(named, std::to_string(id)) != named.end()) ids.insert(id);
@@ -129,7 +129,7 @@ void release_pods(const std::set<int32_t>& stopped, const ClusterObserved& obser
 
 std::optional<Condition> plan_broker_maintenance(const api::KafkaCluster& now, bool is_up_to_date,
                                                  const ClusterObserved& observed, Plan& plan) {
-  const std::set<int32_t> stopped = brokers_named_by(now, desired::kStoppedBrokers);
+  const std::set<int32_t> stopped = brokers_named_by(now.object, desired::kStoppedBrokers);
   const bool is_busy = plan.ask || !std::ranges::all_of(plan.steps, is_independent);
   const PodFacts *to_stop = nullptr, *next = nullptr;
   const auto rank = [](const PodFacts& pod) { return std::pair(!is_stopped(pod), pod.is_ready); };
@@ -165,7 +165,7 @@ void report_broker_maintenance(const api::KafkaCluster& now, const ClusterObserv
   }
   for (const std::string_view name : {desired::kDemotedBrokers, desired::kStoppedBrokers}) {
     const std::string annotation = "annotation " + std::string(name);
-    const std::set<int32_t> ids = brokers_named_by(now, name);
+    const std::set<int32_t> ids = brokers_named_by(now.object, name);
     if (ids.size() < split_list(now.object.annotation(name)).size()) {
       warn(
           "UnknownBroker",

@@ -12,7 +12,7 @@
 namespace millrace::plan {
 
 // The broker IDs in an annotation of the KafkaCluster. It omits brokers that spec.replicas does not include.
-std::set<int32_t> brokers_named_by(const api::KafkaCluster& cluster, std::string_view annotation);
+std::set<int32_t> brokers_named_by(const kube::Object& cluster, std::string_view annotation);
 
 // Lets the StatefulSet create the next pods of brokers that no longer have a reason to stay away. This happens even
 // while the cluster is paused or its specification is rejected.

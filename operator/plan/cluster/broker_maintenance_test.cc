@@ -47,6 +47,13 @@ TEST_F(BrokerMaintenance, a_broker_stops_with_a_permit_and_stays_stopped_until_t
   EXPECT_EQ(steps(), kStarts);
 }
 
+TEST_F(BrokerMaintenance, a_demoted_broker_is_not_the_first_to_try_a_change) {
+  annotate(desired::kDemotedBrokers, "0");
+  settle();
+  for (PodFacts& pod : seen_.pods) pod.template_hash = "old";
+  EXPECT_EQ(steps(), Words{"restart pod orders-kafka-1"});
+}
+
 TEST_F(BrokerMaintenance, an_annotation_that_names_no_broker_is_reported) {
   for (const char* const value : {"3", "orders-kafka-1", "-1"}) {
     annotate(desired::kStoppedBrokers, value);

@@ -138,6 +138,16 @@ TEST_F(ClusterStall, a_broker_that_keeps_crashing_stalls_the_cluster_also_while_
   EXPECT_NE(stall_after(10), "") << "a probe ends each process";
 }
 
+TEST_F(ClusterStall, a_broker_that_becomes_ready_between_its_crashes_stalls_the_cluster) {
+  PodFacts& last = unready(Obstacle::none, "the process ended: OOMKilled");
+  last.crash = Crash{.at_ms = kBeginMs, .cause = "OOMKilled", .ran_ms = 60 * kMinuteMs};
+  last.has_ended = true;
+  last.restarts = 5;
+  EXPECT_EQ(stall_after(0), "") << "the earlier crashes were long ago";
+  last.crash->ran_ms = kMinuteMs;
+  EXPECT_THAT(stall_after(0), testing::HasSubstr("OOMKilled"));
+}
+
 TEST_F(ClusterStall, a_local_pod_that_cannot_start_stalls_the_cluster_but_the_time_of_a_stop_does_not_count) {
   defaults_.is_local = true;
   settle();

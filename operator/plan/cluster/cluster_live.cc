@@ -44,7 +44,7 @@ bool has_outdated_minimum(const api::KafkaCluster& cluster, const ClusterObserve
 // A value that the specification or someone else has set takes precedence over the lowered default.
 api::Config wanted_live_config(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
   api::Config wanted = desired::live_config(cluster);
-  for (const int32_t id : brokers_named_by(cluster, desired::kDemotedBrokers)) {
+  for (const int32_t id : brokers_named_by(cluster.object, desired::kDemotedBrokers)) {
     std::string& ids = wanted[desired::kDemotedProperty];
     ids += (ids.empty() ? "" : ",") + std::to_string(id);
   }

@@ -49,7 +49,7 @@ int rank_of(const PodFacts& pod, const api::KafkaCluster& cluster, const Source&
   const metadata::BrokerReport* const broker = kafka.find(pod.ordinal);
   if (!pod.is_ready) return broker == nullptr || broker->fenced ? 0 : 1;
   if (broker != nullptr && (broker->is_permitted_to(permit_holder(cluster)) || lags(*broker, kafka))) return 2;
-  if (brokers_named_by(cluster, desired::kDemotedBrokers).contains(pod.ordinal)) return 5;
+  if (brokers_named_by(cluster.object, desired::kDemotedBrokers).contains(pod.ordinal)) return 5;
   return pod.ordinal == kafka.controller ? 4 : 3;
 }
 

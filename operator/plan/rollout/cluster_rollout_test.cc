@@ -275,6 +275,44 @@ TEST_F(RolloutPlan, a_broker_that_loses_its_quorum_to_the_change_does_not_get_it
   EXPECT_THAT(steps(), testing::Contains("restart pod orders-kafka-2")) << "a later change may be the repair";
 }
 
+TEST_F(RolloutPlan, a_maintenance_window_does_not_give_the_change_to_a_broker_that_is_held_back) {
+  spec()["maintenanceWindows"] = Json::parse(R"([{"start": "02:00", "hours": 1}])");
+  seen_.pods[2].default_replicas = "3";
+  change();
+  start(0, Obstacle::not_ready);
+  seen_.pods[1].is_ready = false;
+  seen_.pods[1].obstacle = Obstacle::not_ready;
+  seen_.pods[1].since_ms = seen_.now_ms;
+  seen_.kafka.no_controller = "no quorum";
+  pass(10);
+  EXPECT_EQ(disruptive(plan()), 0);
+}
+
+TEST_F(RolloutPlan, a_broker_that_was_stopped_on_request_fails_the_change) {
+  seen_.pods[0].is_ready = false;
+  seen_.pods[0].is_held = seen_.pods[0].is_deleting = true;
+  change();
+  start(0, Obstacle::not_ready);
+  crash(0);
+  EXPECT_EQ(memory(), "1Gi");
+}
+
+TEST_F(RolloutPlan, a_broker_that_was_down_at_first_counts_once_it_has_served) {
+  for (const size_t id : {0U, 1U}) seen_.pods[id].is_ready = false;
+  change();
+  seen_.pods[1].is_ready = true;
+  pass();
+  EXPECT_EQ(record().healthy, (std::set{1, 2}));
+  start(0, Obstacle::not_ready);
+  crash(0);
+  EXPECT_EQ(failure(), "") << "the change may be an attempt to repair it";
+  start(0);
+  pass();
+  pass(60);
+  crash(0);
+  EXPECT_EQ(memory(), "1Gi");
+}
+
 TEST_F(RolloutPlan, a_leaving_broker_that_has_restarted_first_does_not_hold_up_the_canary) {
   begin(4);
   spec()["replicas"] = 3;
