@@ -282,16 +282,18 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
   }
 
   void settle() {
-    constexpr int kQuietTicks = 30, kTicksMax = 300;  // Users are reconciled every two minutes.
+    constexpr int kQuietTicks = 8;  // Users are reconciled every two minutes.
+    const TimePoint deadline = world_.clock.now() + std::chrono::minutes(25);
     std::string last, problem;
-    for (int ticks = 0, quiet = 0; quiet < kQuietTicks && !HasFailure(); ++ticks) {
+    for (int quiet = 0; quiet < kQuietTicks && !HasFailure();) {
       tick();
       const std::string now = fingerprint();
       const auto differs = std::ranges::mismatch(now, last).in1 - now.begin();
       const size_t line = now.rfind('\n', static_cast<size_t>(differs)) + 1;
       problem = now == last ? first_problem()
                             : "the operator goes on writing: " + now.substr(line, now.find('\n', line) - line);
-      ASSERT_LT(ticks, kTicksMax) << problem;
+      ASSERT_TRUE(world_.clock.now() < deadline) << problem;
+      if (now == last) world_.clock.advance(3 * World::kTick);  // Nothing happens, so time may pass faster.
       quiet = problem.empty() ? quiet + 1 : 0;
       last = now;
     }
