@@ -977,7 +977,7 @@ spec:
             properties:
               observedGeneration: {type: integer, format: int64, description: "The `metadata.generation` that this status describes. It is -1 until the operator has seen the resource."}
               conditions:
-                description: "Conditions of the workers. Each has the following meaning when it is true.\n- `Ready`: All workers are healthy and run the current spec.\n- `Reconciling`: The operator is changing the workers, or waits for something that the reason names.\n- `Stalled`: The workers cannot become ready until you intervene.\n- `Progressing`: Workers are starting, restarting or stopping.\n- `RolloutFailed`: A change made workers or tasks fail, and the operator has rolled it back or paused it.\n- `PluginsCopied`: Image volumes do not work here, so init containers copy the plugins.\n- `Warning`: Something needs attention, but does not block the operator."
+                description: "Conditions of the workers. Each has the following meaning when it is true.\n- `Ready`: All workers are healthy and run the current spec.\n- `Reconciling`: The operator is changing the workers, or waits for something that the reason names.\n- `ReplicaFailure`: Kubernetes refuses to create a pod.\n- `Stalled`: The workers cannot become ready until you intervene.\n- `Progressing`: Workers are starting, restarting or stopping.\n- `RolloutFailed`: A change made workers or tasks fail, and the operator has rolled it back or paused it.\n- `PluginsCopied`: Image volumes do not work here, so init containers copy the plugins.\n- `Warning`: Something needs attention, but does not block the operator."
                 type: array
                 x-kubernetes-list-type: map
                 x-kubernetes-list-map-keys: [type]

@@ -290,8 +290,10 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
       const std::string now = fingerprint();
       const auto differs = std::ranges::mismatch(now, last).in1 - now.begin();
       const size_t line = now.rfind('\n', static_cast<size_t>(differs)) + 1;
-      problem = now == last ? first_problem()
-                            : "the operator goes on writing: " + now.substr(line, now.find('\n', line) - line);
+      // Brokers that keep crashing come and go, and the status of the other resources follows them.
+      problem = now == last || is_down("KafkaCluster")
+                    ? first_problem()
+                    : "the operator goes on writing: " + now.substr(line, now.find('\n', line) - line);
       ASSERT_TRUE(world_.clock.now() < deadline) << problem;
       if (now == last) world_.clock.advance(3 * World::kTick);  // Nothing happens, so time may pass faster.
       quiet = problem.empty() ? quiet + 1 : 0;

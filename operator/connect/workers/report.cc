@@ -14,20 +14,25 @@ namespace {
 
 using plan::ConditionStatus;
 
+constexpr const char* kReplicaFailure = "ReplicaFailure";  // as in the status of a Deployment
+
 // None if all specified workers are ready, and there are no others.
 std::optional<plan::Condition> unready_workers(const Group& group, const WorkersState& observed,
                                                const WorkerLogin& login) {
   if (!observed.has_all_pods() && observed.why_no_pod.empty())
     return waiting("WaitingForWorkers", "the workers' pods are being created");
   if (!observed.has_all_pods()) {
-    const kube::Object& connect = group.connect.object;
-    const auto since = kube::time_of(connect.condition_text(plan::kReady, "lastTransitionTime"));
-    const bool lasts = !connect.is_ready() && plan::has_lasted(since.value_or(-1), plan::kRefusalMax, observed.now_ms);
+    const auto since = kube::time_of(group.connect.object.condition_text(kReplicaFailure, "lastTransitionTime"));
+    const bool lasts = plan::has_lasted(since.value_or(-1), plan::kRefusalMax, observed.now_ms);
     return (lasts ? stalled : waiting)("WaitingForWorkers", "a pod cannot be created: " + observed.why_no_pod);
   }
-  // Workers need the brokers to start.
+  // Workers need the brokers to start, and Kubernetes delays the next start of one that has given up.
+  const bool has_had_brokers =
+      observed.outage.empty() && plan::has_lasted(observed.available_ms, plan::kStartMax, observed.now_ms);
   const auto is_stuck = [&](const WorkerPod& pod) {
-    return observed.outage.empty() && !pod.is_deleting && plan::is_stuck(pod, observed.now_ms, /*may_wait=*/false);
+    const bool is_refused = pod.obstacle == plan::Obstacle::no_node || pod.obstacle == plan::Obstacle::refused;
+    return (has_had_brokers || is_refused) && !pod.is_deleting &&
+           plan::is_stuck(pod, observed.now_ms, /*may_wait=*/false);
   };
   const auto rank = [&](const WorkerPod& pod) { return std::pair(is_stuck(pod), pod.crash.has_value()); };
   const WorkerPod* worst = nullptr;
@@ -162,6 +167,8 @@ WorkersReport report_on_workers(const Group& group, const Responses& responses, 
   plan.notes = outcome.notes;
   const plan::Condition ready = readiness_of_workers(group, responses, seen.login, observed, outcome);
   plan.conditions = {ready, progress_of_workers(ready, outcome)};
+  if (!observed.has_all_pods() && !observed.why_no_pod.empty())
+    plan.conditions.push_back({kReplicaFailure, ConditionStatus::yes, "FailedCreate", observed.why_no_pod});
   if (outcome.record.has_failed()) {
     const plan::Condition failure = failed_rollout(outcome.record);
     plan.conditions.push_back(failure);

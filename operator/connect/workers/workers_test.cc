@@ -61,6 +61,36 @@ TEST_F(WorkersTest, workers_wait_for_the_replicas_a_restore_a_promotion_and_fit_
   EXPECT_TRUE(reaches("Ready"));
 }
 
+TEST_F(WorkersTest, workers_that_do_not_start_are_stalled_but_not_right_after_an_outage) {
+  fate_ = [this](int64_t) {
+    return "containerStatuses: [{name: connect, state: {running: {startedAt: " + now_text() + "}}}]";
+  };
+  run_minutes(3);
+  set_available(false);
+  run_minutes(12);
+  set_available(true);
+  run_minutes(9);
+  EXPECT_EQ(condition("Stalled", "status"), "");
+  run_minutes(2);
+  EXPECT_EQ(condition("Stalled", "reason"), "WaitingForWorkers");
+}
+
+TEST_F(WorkersTest, a_pod_that_cannot_be_created_stalls_the_workers_after_five_minutes_of_its_own) {
+  ASSERT_TRUE(reaches("Ready"));
+  remove("Pod", pod_name(1));
+  const auto stalled_after = [&](int minutes) {
+    clock_.advance(std::chrono::minutes(minutes));
+    EXPECT_TRUE(pass().has_value());
+    return condition("Stalled", "message");
+  };
+  EXPECT_EQ(stalled_after(0), "");
+  EXPECT_EQ(stalled_after(6), "");
+  put("Event", "e", "reason: FailedCreate, note: exceeded quota, regarding: {kind: StatefulSet, name: etl-connect}");
+  EXPECT_EQ(stalled_after(0), "");
+  EXPECT_EQ(stalled_after(4), "");
+  EXPECT_PRED2(has, stalled_after(1), "exceeded quota");
+}
+
 TEST_F(WorkersTest, objects_of_others_are_left_alone) {
   for (const std::string kind : {"NetworkPolicy", "Service", "ConfigMap"}) {
     put(kind, "etl-connect", "metadata: {labels: {app: other}}");

@@ -220,10 +220,13 @@ class Driver {
   void inherit_stall(plan::Condition& ready) const {
     if (!kind_.parent_of || ready.status == plan::ConditionStatus::yes || ready.needs_user) return;
     const std::optional<kube::Object> parent = services_.cache.get(kind_.parent_of(pass_.object));
-    if (!parent || parent->condition(plan::kStalled) == nullptr) return;
+    const Json* const stalled = parent ? parent->condition(plan::kStalled) : nullptr;
+    if (stalled == nullptr || kube::number_at(*stalled, {"observedGeneration"}) != parent->generation()) return;
     const std::string available = parent->condition_text(plan::kAvailable, "status");
-    const bool serves = available.empty() ? parent->number_at({"status", "readyReplicas"}) > 0 : available == "True";
-    ready.needs_user = !serves || ready.reason == "WaitingForBrokers";
+    const bool is_waiting = ready.reason.starts_with("WaitingFor") || ready.reason == kind_.unreachable_reason ||
+                            ready.reason == "PartitionsWithoutLeader" || ready.reason == "ClusterRestoring";
+    ready.needs_user = parent->number_at({"status", "readyReplicas"}) == 0 || ready.reason == "WaitingForBrokers" ||
+                       (is_waiting && !available.empty() && available != "True");
     if (ready.needs_user) ready.message += "; " + parent->key().to_string() + " is stalled, and its status says why";
   }
 

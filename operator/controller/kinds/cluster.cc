@@ -155,7 +155,10 @@ class ClusterPass {
     if (std::ranges::any_of(objects.pods, &plan::PodFacts::is_held)) TRY(release_pods(services_, pass_.object.key()));
     const Result<KeptKeys> keys = choose_and_keep_keys(*cluster, objects);
     if (!keys) {
-      TRY(release_held_pods(kube_, pass_.object));
+      Plan releases;
+      objects.now_ms = pass_.now_ms;
+      plan::release_pods(plan::brokers_named_by(pass_.object, desired::kStoppedBrokers), objects, releases);
+      TRY(execute(releases, {.kube = kube_}, pass_.object));
       return without_secrets(*cluster, keys.error());
     }
     for (const char* const kind : {"KafkaUser", "KafkaConnect"}) {

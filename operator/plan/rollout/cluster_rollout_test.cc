@@ -313,6 +313,31 @@ TEST_F(RolloutPlan, a_broker_that_was_down_at_first_counts_once_it_has_served) {
   EXPECT_EQ(memory(), "1Gi");
 }
 
+TEST_F(RolloutPlan, a_repair_is_not_rolled_back_for_a_crash_before_it_worked) {
+  seen_.pods[0].is_ready = false;
+  change();
+  start(0);
+  crash(0);
+  for (int i = 0; i < 3; ++i) pass(60);
+  EXPECT_EQ(record().phase, RolloutPhase::updating);
+}
+
+TEST_F(RolloutPlan, a_revision_that_only_the_canary_has_is_no_target_of_a_rollback) {
+  object_["status"]["clusterId"] = "c1";
+  for (PodFacts& pod : seen_.pods) pod.is_ready = false;
+  change();
+  for (PodFacts& pod : seen_.pods) pod.is_ready = true;
+  start(0);
+  pass();
+  ask_for("3Gi");
+  pass();
+  EXPECT_FALSE(record().previous);
+  for (const int32_t id : {0, 1, 2}) start(id);
+  ask_for("4Gi");
+  pass();
+  EXPECT_TRUE(record().previous) << "all brokers serve with it";
+}
+
 TEST_F(RolloutPlan, a_leaving_broker_that_has_restarted_first_does_not_hold_up_the_canary) {
   begin(4);
   spec()["replicas"] = 3;

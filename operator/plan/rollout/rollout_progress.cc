@@ -16,11 +16,9 @@ constexpr int64_t kWatchMs = 60 * kMinuteMs;
 constexpr int64_t kOwnCrashesMin = 2, kCrashesOfOnePodMin = 3;
 
 // Whether the pod has the new template and its broker was healthy without it, or is new while the rollout is under way.
-// A change may be meant to repair other brokers. They count once they have served with it and the canary has passed.
 bool is_monitored(const PodFacts& pod, const RolloutRecord& record) {
-  const bool is_repaired = record.phase == RolloutPhase::updating && record.served.contains(pod.ordinal);
   return pod.template_hash == record.revision && !pod.is_held &&
-         (record.healthy.contains(pod.ordinal) || is_repaired || (record.is_new(pod.ordinal) && record.is_under_way()));
+         (record.healthy.contains(pod.ordinal) || (record.is_new(pod.ordinal) && record.is_under_way()));
 }
 
 bool lacks_quorum(const ClusterObserved& observed) { return !observed.kafka.is_certain() && observed.pods.size() >= 3; }
@@ -184,6 +182,11 @@ void note_progress(const api::KafkaCluster& now, const ClusterObserved& observed
       record.serving_ms = -1;
     }
   }
+  // The change may be meant to repair a broker, whose crashes count only once that has worked.
+  for (const PodFacts& pod : observed.pods) {
+    if (record.phase == RolloutPhase::updating && serves(pod) && !has_crashed_since(pod, record.started_ms))
+      record.healthy.insert(pod.ordinal);
+  }
   // A broker that has lost its node must not keep the rollout open for ever.
   const auto is_done = [&](int32_t id) {
     constexpr int64_t kAwayMsMax = 3'600'000;
@@ -264,8 +267,11 @@ std::optional<RolloutRecord> begin_rollout(const Revision& next, const std::opti
     record.healthy = last->healthy;
     record.first_new = std::min(record.first_new, last->first_new);
   }
-  if (!record.previous && !(last && last->has_failed()) && present && works(*present, observed))
-    record.previous = present;
+  // A rollback has no canary, so it must not spread a revision whose own rollout is unfinished.
+  const auto is_left = [&](const PodFacts& pod) { return pod.is_ready && pod.template_hash != last->revision; };
+  const bool has_spread = !last || last->phase == RolloutPhase::finished ||
+                          (last->is_under_way() && std::ranges::none_of(observed.pods, is_left));
+  if (!record.previous && has_spread && present && works(*present, observed)) record.previous = present;
   for (const PodFacts& pod : observed.pods) {
     if (pod.is_ready || pod.is_held) record.healthy.insert(pod.ordinal);
   }

@@ -38,7 +38,7 @@ struct SeenCrash {
 struct RolloutRecord : RolloutState {
   std::string revision;                // hash of the pod template that is rolled out
   std::optional<Revision> previous{};  // the last one that worked
-  std::set<int32_t> healthy{};         // brokers that were ready without the change, or that the operator kept stopped
+  std::set<int32_t> healthy{};         // brokers that were ready or kept stopped before, or have recovered since
   // Brokers from this ordinal on had not joined the cluster before the change, unless they are in `healthy`.
   int32_t first_new = std::numeric_limits<int32_t>::max();
   std::set<int32_t> served{};        // brokers that have been ready with the change
