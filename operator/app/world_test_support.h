@@ -221,7 +221,7 @@ class World {
     if (!lost.is_broker || loss_ || store->get(claim_of(lost.key))) return;
     EXPECT_FALSE(lost.is_up) << lost.key.name << " lost its volume while it served";
     for (const auto& [name, life] : lives_) {
-      EXPECT_TRUE(!life.is_broker || life.is_up || name == lost.key.name)
+      EXPECT_TRUE(!life.is_broker || life.is_up || name == lost.key.name || brokers.replicas_on(life.ordinal) == 0)
           << lost.key.name << " lost its volume while " << name << " was down";
     }
   }

@@ -110,8 +110,8 @@ def copy_sources():
         (COPY / name).chmod(file.stat().st_mode & 0o777)
 
 
-def build(jobs, programs, preset="release"):
-    done = subprocess.run(["cmake", "--build", "--preset", preset, f"-j{jobs}", "--target", *programs], cwd=COPY,
+def build(jobs, programs):
+    done = subprocess.run(["cmake", "--build", "--preset", "release", f"-j{jobs}", "--target", *programs], cwd=COPY,
                           capture_output=True, text=True)
     return None if done.returncode == 0 else done.stdout[-4000:] + done.stderr[-4000:]
 
@@ -226,7 +226,7 @@ def main():
         print("\n".join(wrong) or f"{len(mutants)} mutants apply")
         return bool(wrong)
     copy_sources()
-    subprocess.run(["cmake", "--preset", "dev" if arguments.operator else "release"], cwd=COPY, check=True, stdout=subprocess.DEVNULL)
+    subprocess.run(["cmake", "--preset", "release"], cwd=COPY, check=True, stdout=subprocess.DEVNULL)
     if arguments.operator:
         return not prove_in_operator(mutants, arguments)
     if arguments.histories:
@@ -246,9 +246,9 @@ def prove_in_operator(mutants: list[Mutant], arguments: argparse.Namespace) -> b
     survivors = 0
     for mutant in mutants:
         with planted(mutant):
-            if complaint := build(arguments.jobs, ["operator_app_test"], "dev"):
+            if complaint := build(arguments.jobs, ["operator_app_test"]):
                 sys.exit(complaint)
-        done = subprocess.run([COPY / "build/dev/tests/operator_app_test", "--gtest_random_seed=1", "--gtest_filter=Seeds/*", "--gtest_fail_fast"],
+        done = subprocess.run([PROGRAMS / "operator_app_test", "--gtest_random_seed=1", "--gtest_filter=Seeds/*", "--gtest_fail_fast"],
                               capture_output=True, text=True, errors="replace", timeout=arguments.seconds)
         said = re.search(r"Failure\n(?:.*\n)*?([a-z].*)", done.stdout)
         survivors += not said
