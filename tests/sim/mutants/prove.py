@@ -55,7 +55,8 @@ class Mutant:
 
     @property
     def is_in_operator(self) -> bool:
-        return all(edit.path.startswith("operator/") for edit in self.edits)
+        """Whether the operator's own simulation must find it. One with options is for cluster_sim."""
+        return not self.options and all(edit.path.startswith("operator/") for edit in self.edits)
 
     @property
     def programs(self):
