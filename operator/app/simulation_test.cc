@@ -282,10 +282,10 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
   }
 
   void settle() {
-    constexpr int kQuietTicks = 8;  // Users are reconciled every two minutes.
+    constexpr int kQuietTicks = 9;  // Users are reconciled every two minutes.
     const TimePoint deadline = world_.clock.now() + std::chrono::minutes(25);
     std::string last, problem;
-    for (int quiet = 0; quiet < kQuietTicks && !HasFailure();) {
+    for (int quiet = 0, idle = 0; quiet < kQuietTicks && !HasFailure();) {
       tick();
       const std::string now = fingerprint();
       const auto differs = std::ranges::mismatch(now, last).in1 - now.begin();
@@ -295,7 +295,8 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
                     ? first_problem()
                     : "the operator goes on writing: " + now.substr(line, now.find('\n', line) - line);
       ASSERT_TRUE(world_.clock.now() < deadline) << problem;
-      if (now == last) world_.clock.advance(3 * World::kTick);  // Nothing happens, so time may pass faster.
+      idle = now == last ? idle + 1 : 0;
+      if (idle > 2) world_.clock.advance(4 * World::kTick);  // Nothing happens, so time may pass faster.
       quiet = problem.empty() ? quiet + 1 : 0;
       last = now;
     }
@@ -345,6 +346,7 @@ TEST_P(OperatorSimulation, keeps_its_invariants_and_comes_to_rest) {
   // Short runs end in more different states, from which the operator must come to rest.
   const int faulty_ticks = std::array{10, 10, 20, 20, 40, 120}.at(below(6));
   const size_t density = below(2) == 0 ? 3 : 7;
+  world_.crashes_late = below(2) == 0;
   if (below(4) == 0) world_.zones = {0, 1, 0, 2, 1, 2};
   put_cluster();
   put_connect("1");

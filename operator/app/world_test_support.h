@@ -120,6 +120,7 @@ class World {
   ModelWorkers workers;
   std::array<int32_t, 6> zones{0, 1, 2, 0, 1, 2};  // by the ordinal of the pod
   int32_t lost_zone = -1;
+  bool crashes_late = false;  // 10 s after the other broker has returned, from refilling its replicas
   // The brokers that the operator has stopped while they served, by the template that they got instead.
   std::map<std::string, std::set<int32_t>> restarted_with;
 
@@ -247,11 +248,12 @@ class World {
     lives_[key.name] = {key, ordinal, is_broker, cpu, clock.wall_ms()};
   }
 
-  void run(Life& life, bool is_a_broker_down) {
+  void run(Life& life) {
     if (store->get(life.key)->is_deleting() || zone_of(life.ordinal) == lost_zone) {
       set_up(life, false);
     } else if (life.cpu != "900" && clock.wall_ms() > std::max(life.since_ms, life.backs_off_until_ms)) {
-      const bool crashes = life.cpu == "1m" || (life.cpu == "2m" && life.is_broker && life.is_up && is_a_broker_down);
+      const bool has_load = life.since_ms < down_ms_ && clock.wall_ms() - down_ms_ == (crashes_late ? 10'000 : 0);
+      const bool crashes = life.cpu == "1m" || (life.cpu == "2m" && life.is_broker && life.is_up && has_load);
       if (crashes) {
         life.backs_off_until_ms = clock.wall_ms() + (life.restarts == 0 ? 0 : 10'000 << std::min(life.restarts - 1, 5));
         ++life.restarts;
@@ -305,9 +307,9 @@ class World {
       if (const auto pod = store->get(life.key); pod && pod->is_deleting()) end(life);
     }
     const auto is_down = [](const auto& one) { return one.second.is_broker && !one.second.is_up; };
-    const bool is_a_broker_down = std::ranges::any_of(lives_, is_down);
+    if (std::ranges::any_of(lives_, is_down)) down_ms_ = clock.wall_ms();
     for (auto& [name, life] : lives_) {
-      if (store->get(life.key)) run(life, is_a_broker_down);
+      if (store->get(life.key)) run(life);
     }
     restore();
     const bool is_reachable =
@@ -321,6 +323,7 @@ class World {
   std::map<std::string, Life> lives_;  // by the name of the pod
   std::optional<Loss> loss_;
   Timestamp restored_ms_ = 0;
+  Timestamp down_ms_ = 0;  // when a broker was last down
   std::unique_ptr<controller::Engine> engine_;
 };
 

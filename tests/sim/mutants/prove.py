@@ -251,9 +251,9 @@ def prove_in_operator(mutants: list[Mutant], arguments: argparse.Namespace) -> b
                 sys.exit(complaint)
         done = subprocess.run([PROGRAMS / "operator_app_test", "--gtest_random_seed=1", "--gtest_filter=Seeds/*", "--gtest_fail_fast"],
                               capture_output=True, text=True, errors="replace", timeout=arguments.seconds)
-        said = re.search(r"Failure\n(?:.*\n)*?([a-z].*)", done.stdout)
+        said = re.search(r"Failure\n(?:.*\n)*?(?!  )(?!Expected|Value of)(.+)", done.stdout) or re.search(r"millrace: bug: (.*)", done.stderr)
         survivors += not said
-        print(f"{mutant.name}: " + (f"seed {done.stdout.count('[ RUN ', 0, said.start())}: {said[1][:200]}" if said else "NOT CAUGHT"), flush=True)
+        print(f"{mutant.name}: " + (said[1][:200] if said else "NOT CAUGHT"), flush=True)
     return survivors == 0
 
 
