@@ -384,7 +384,8 @@ Plan plan_cluster(const api::KafkaCluster& given, const ClusterObserved& observe
   plan_lost_node(now, brokers.value_or(0), observed, plan);
   plan_balancer_stop(now, observed.kafka, plan);
   const bool is_up_to_date = brokers == now.replicas && !is_outdated(observed, hash);
-  const std::optional<Condition> maintenance = plan_broker_maintenance(now, is_up_to_date, observed, plan);
+  const std::optional<Condition> maintenance =
+      plan_broker_maintenance(now, is_up_to_date, rollout.wait(), observed, plan);
   std::optional<Condition> moves = maintenance;
   if (is_settled && !maintenance) moves = plan_balancing(now, observed, plan);
   const bool is_at_rest = is_settled && !moves && !plan.ask && !is_changing(plan) && observed.kafka.is_certain();

@@ -100,7 +100,7 @@ void RolloutState::write(kube::Json& stored) const {
 
 bool is_stuck(const PodFacts& pod, int64_t now_ms, bool may_wait) {
   constexpr std::chrono::minutes kCrashLoopMax{2};
-  constexpr int64_t kReportDelayMs = 10'000, kShortRunMs = 120'000, kRestartsMin = 5;
+  constexpr int64_t kReportDelayMs = 10'000, kRestartsMin = 5;
   if (pod.is_deleting) return !pod.is_held && has_lasted(pod.ends_ms, kStartMax, now_ms);
   if (pod.is_ready) return false;
   if (pod.obstacle == Obstacle::no_node || pod.obstacle == Obstacle::refused)
@@ -109,7 +109,8 @@ bool is_stuck(const PodFacts& pod, int64_t now_ms, bool may_wait) {
   if (pod.crash && !has_lasted(pod.crash->at_ms, kStartMax, now_ms) &&
       (pod.has_ended || pod.crash->at_ms > pod.unready_ms + kReportDelayMs)) {
     if (pod.crash->is_from_outside) return has_lasted(pod.unready_ms, kStartMax, now_ms);
-    // It may also become ready between its crashes.
+    // It may also become ready between its crashes. The kubelet, too, ends its back-off only after such a run.
+    constexpr int64_t kShortRunMs = 600'000;
     const bool flaps = pod.restarts >= kRestartsMin && pod.crash->ran_ms >= 0 && pod.crash->ran_ms < kShortRunMs;
     return flaps || has_lasted(pod.unready_ms, kCrashLoopMax, now_ms);
   }

@@ -128,7 +128,8 @@ void release_pods(const std::set<int32_t>& stopped, const ClusterObserved& obser
 }
 
 std::optional<Condition> plan_broker_maintenance(const api::KafkaCluster& now, bool is_up_to_date,
-                                                 const ClusterObserved& observed, Plan& plan) {
+                                                 const std::optional<Block>& canary, const ClusterObserved& observed,
+                                                 Plan& plan) {
   const std::set<int32_t> stopped = brokers_named_by(now.object, desired::kStoppedBrokers);
   const bool is_busy = plan.ask || !std::ranges::all_of(plan.steps, is_independent);
   const PodFacts *to_stop = nullptr, *next = nullptr;
@@ -142,15 +143,19 @@ std::optional<Condition> plan_broker_maintenance(const api::KafkaCluster& now, b
     }
   }
   const ClaimFacts* const claim = next == nullptr ? nullptr : observed.find_claim(next->ordinal);
+  const auto may_begin = [&](const PodFacts& pod) {
+    if (canary && pod.is_ready && std::ranges::count(plan.blocked_by, *canary) == 0) plan.blocked_by.push_back(*canary);
+    return !is_busy && !(canary && pod.is_ready);
+  };
   if (next != nullptr && is_being_replaced(*next, claim)) {
     if (!is_busy) finish_replacement(now, *next, *claim, observed, plan);
   } else if (to_stop != nullptr) {
-    if (!is_busy) begin_stop(now, *to_stop, observed, plan);
+    if (may_begin(*to_stop)) begin_stop(now, *to_stop, observed, plan);
     return Condition{std::string(kProgressing), ConditionStatus::yes, "StoppingBroker",
                      "pod " + to_stop->name + " is to stop"};
   } else if (next == nullptr) {
     return std::nullopt;
-  } else if (!is_busy) {
+  } else if (may_begin(*next)) {
     begin_replacement(now, *next, *claim, is_up_to_date, observed, plan);
   }
   return Condition{std::string(kProgressing), ConditionStatus::yes, "ReplacingVolumes",

@@ -18,10 +18,12 @@ std::set<int32_t> brokers_named_by(const kube::Object& cluster, std::string_view
 // while the cluster is paused or its specification is rejected.
 void release_pods(const std::set<int32_t>& stopped, const ClusterObserved& observed, Plan& plan);
 
-// Stops the next broker or replaces the next volume, unless the plan already changes the cluster. Replacements also
-// wait until the cluster `is_up_to_date`. Returns the condition Progressing while a request is unfinished.
+// Stops the next broker or replaces the next volume, unless the plan already changes the cluster. Like a restart, a
+// stop waits for the `canary`. Replacements wait until the cluster `is_up_to_date`, too. Returns the condition
+// Progressing while a request is unfinished.
 std::optional<Condition> plan_broker_maintenance(const api::KafkaCluster& now, bool is_up_to_date,
-                                                 const ClusterObserved& observed, Plan& plan);
+                                                 const std::optional<Block>& canary, const ClusterObserved& observed,
+                                                 Plan& plan);
 
 // Reports stopped brokers in Ready, which is the first condition, and warns of demoted brokers and invalid annotations.
 void report_broker_maintenance(const api::KafkaCluster& now, const ClusterObserved& observed, Plan& plan);

@@ -284,7 +284,7 @@ Rollout::Rollout(const api::KafkaCluster& now, const std::vector<kube::Object>& 
       observed_(observed),
       stored_(RolloutRecord::of(memory_in(observed, now))),
       record_(RolloutRecord::of(config_map_in(wanted))) {
-  if (!record_ || !(record_->is_under_way() || record_->is_paused())) return;
+  if (!record_ || record_->is_rolled_back()) return;
   adds_brokers_ = desired::template_hash_of(stateful_set_of(wanted)) != record_->revision;
   is_plain_restart_ =
       record_->previous && is_same_but_for_restart(*record_->previous, *Revision::of(config_map_in(wanted)));
@@ -324,7 +324,12 @@ std::optional<Block> Rollout::wait() const {
                    crash_words(pod) + "; the next restart waits until it has served for " + time};
     }
   }
-  return record_->phase == RolloutPhase::updating && !is_plain_restart_ ? wait_for_load() : std::nullopt;
+  // New brokers get the change after the rollout has finished.
+  const auto lacks_change = [&](const PodFacts& pod) { return pod.template_hash != record_->revision; };
+  const bool is_updating =
+      record_->phase == RolloutPhase::updating ||
+      (record_->phase == RolloutPhase::finished && std::ranges::any_of(observed_.pods, lacks_change));
+  return is_updating && !is_plain_restart_ ? wait_for_load() : std::nullopt;
 }
 
 // While a broker is away, the others lead its partitions, and then they refill its replicas. A crash from that load

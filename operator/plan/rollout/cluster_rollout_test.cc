@@ -338,6 +338,15 @@ TEST_F(RolloutPlan, a_revision_that_only_the_canary_has_is_no_target_of_a_rollba
   EXPECT_TRUE(record().previous) << "all brokers serve with it";
 }
 
+TEST_F(RolloutPlan, a_stop_on_request_waits_for_the_canary) {
+  change();
+  start(0);
+  object_["metadata"]["annotations"][std::string(desired::kStoppedBrokers)] = "2";
+  pass();
+  pass();
+  EXPECT_EQ(disruptive(plan()), 0);
+}
+
 TEST_F(RolloutPlan, a_leaving_broker_that_has_restarted_first_does_not_hold_up_the_canary) {
   begin(4);
   spec()["replicas"] = 3;
