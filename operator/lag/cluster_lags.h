@@ -17,7 +17,7 @@ namespace millrace::lag {
 
 // Reads /metrics of the broker at this IP address. Several threads call it at once.
 using Scraper = std::function<Result<LagPage>(const std::string& address)>;
-// A Scraper that uses HTTP. `clock` must outlive it.
+// A Scraper that uses HTTP.
 Scraper http_scraper();
 
 struct LagQuery {

@@ -62,7 +62,7 @@ Result<Object> object_of(const HttpAnswer& answer, const std::string& about) {
   Json parsed = Json::parse(answer.body, nullptr, /*allow_exceptions=*/false);
   const bool is_good = answer.status >= 200 && answer.status < 300;
   if (!is_good) {
-    Error error = error_of(answer.status, parsed.is_object() ? Object(std::move(parsed)) : Object(), about);
+    Error error = error_of(answer.status, parsed.is_object() ? Object(parsed) : Object(), about);
     error.context += answer.hint;
     if (answer.retry_after) {
       error.context += " (the server asks to wait " + std::to_string(answer.retry_after->count()) + " s)";
