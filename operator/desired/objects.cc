@@ -15,7 +15,7 @@
 namespace millrace::desired {
 
 // Allows one broker at a time to be away, and none while replicas lag: Kubernetes counts a broker that still catches
-// up as available. A drain may always evict pods that are not ready: they serve nobody.
+// up as available. A drain may always evict pods that are not ready, because no client uses them.
 kube::Object pod_disruption_budget(const api::KafkaCluster& cluster, bool has_lagging_replicas) {
   const Json spec{{"maxUnavailable", has_lagging_replicas ? 0 : 1},
                   {"unhealthyPodEvictionPolicy", "AlwaysAllow"},

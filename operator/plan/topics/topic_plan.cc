@@ -216,7 +216,7 @@ std::string predecessor_words(const std::string& name, const admin::DeletedTopic
          " at the latest. To get them back, run `millrace topic undelete " + deleted.id.to_string() + " --as NEW_NAME`";
 }
 
-// Warns while the trash has a deleted topic with the name of a KafkaTopic's topic. Whoever deletes a KafkaTopic by
+// Warns while the trash has a deleted topic with the same name as this one. A user who deletes a KafkaTopic by
 // mistake and applies it again gets an empty topic, and has only the trash's retention to notice that.
 void tell_of_predecessor(const api::KafkaTopic& topic, const TopicObserved& observed, Plan& plan) {
   if (!observed.predecessor) return;
