@@ -212,6 +212,16 @@ TEST_F(StoreTest, one_object_that_changes_often_does_not_make_a_watch_fall_behin
   EXPECT_EQ(told.take(), "added a");
 }
 
+TEST_F(StoreTest, a_watch_reports_the_deletion_of_an_object_that_only_a_list_has_shown) {
+  const auto store = open();
+  ASSERT_TRUE(store->create(config_map("a")).has_value());
+  Told told;
+  const auto watch = *store->watch({.kind = "ConfigMap"}, told.handler());
+  ASSERT_TRUE(store->remove(key("a"), "").has_value());
+  ASSERT_TRUE(store->pump().has_value());
+  EXPECT_EQ(told.take(), "deleted a");
+}
+
 TEST_F(StoreTest, a_watch_that_ended_is_told_nothing) {
   const auto store = open();
   Told told;

@@ -6,14 +6,15 @@ namespace millrace::local {
 using kube::Change;
 using kube::WatchEvent;
 
-// A watch. Undelivered events are kept by object and merged, so that a slow watch keeps at most two events per object.
-// If there are too many, the watch is lost.
+// A watch. The undelivered events of an object are merged into one. If there are too many, the watch is lost.
+// A deletion is reported even if the addition was not, because the caller may know the object from a list.
 struct Store::Subscription {
   std::string kind;
   std::string name_space;
   std::function<void(const kube::WatchEvent&)> handler;
   // Guarded by the store's mutex:
   std::map<ObjectKey, std::vector<kube::WatchEvent>> pending;
+  size_t backlog = 0;      // the events in `pending`
   size_t backlog_max = 0;  // includes the initial objects until they are delivered
   bool is_lost = false;
 
@@ -48,21 +49,19 @@ class Store::WatchHandle final : public kube::Watch {
 
 void Store::Subscription::add(Change change, const Object& object) {
   std::vector<WatchEvent>& events = pending[object.key()];
-  if (events.empty() || events.back().change == Change::deleted) return events.push_back({change, object});
-  WatchEvent& last = events.back();
-  if (change == Change::deleted && last.change == Change::added) {
-    events.pop_back();  // the watch has not reported the object yet
-    if (events.empty()) pending.erase(object.key());
-    return;
+  if (events.empty() || events.back().change == Change::deleted) {
+    events.push_back({change, object});
+    ++backlog;
+  } else {
+    events.back() = {change == Change::deleted ? Change::deleted : events.back().change, object};
   }
-  last = {change == Change::deleted ? Change::deleted : last.change, object};
 }
 
 void Store::tell(Change change, const Object& object) {
   for (const std::shared_ptr<Subscription>& subscription : subscriptions_) {
     if (!subscription->wants(object)) continue;
     subscription->add(change, object);
-    if (subscription->pending.size() > subscription->backlog_max) {
+    if (subscription->backlog > subscription->backlog_max) {
       subscription->is_lost = true;
       subscription->pending.clear();
     }
@@ -108,6 +107,7 @@ Status Store::pump() {
     {
       const MutexLock lock(mutex_);
       pending.swap(subscription->pending);
+      subscription->backlog = 0;
       subscription->backlog_max = options_.watch_backlog_max;
       is_lost = subscription->is_lost;
     }
