@@ -332,21 +332,20 @@ std::optional<Block> Rollout::wait() const {
   return is_updating && !is_plain_restart_ ? wait_for_load() : std::nullopt;
 }
 
-// While a broker is away, the others lead its partitions, and then they refill its replicas. A crash from that load
-// can come late, and Kubernetes needs time to report it.
+// While a broker is away, the others lead its partitions, and then they fill its replicas, as they do for a new one.
+// A crash from that load can come late, and Kubernetes needs time to report it.
 std::optional<Block> Rollout::wait_for_load() const {
   constexpr int64_t kSecondsMax = 30;
   const int64_t seconds = std::min<int64_t>(now_.rollout.canary_seconds, kSecondsMax);
   const PodFacts* last = nullptr;
   int32_t updated = 0;
   for (const PodFacts& pod : observed_.pods) {
-    if (!pod.serves_with(record_->revision)) continue;
-    ++updated;
-    if (last == nullptr || pod.since_ms > last->since_ms) last = &pod;
+    if (pod.serves_with(record_->revision)) ++updated;
+    if (pod.is_ready && (last == nullptr || pod.since_ms > last->since_ms)) last = &pod;
   }
   // RestartGroup must not let more brokers go during the first stop whose load the canary carries.
   const bool is_first_load = updated == 1 && ready_count(observed_.pods) < now_.replicas;
-  if (last == nullptr || (!is_first_load && observed_.now_ms - last->since_ms >= 1000 * seconds)) return std::nullopt;
+  if (updated == 0 || (!is_first_load && observed_.now_ms - last->since_ms >= 1000 * seconds)) return std::nullopt;
   return Block{"Canary", "KafkaCluster " + now_.name,
                "the next restart waits until all updated brokers have stayed up for " + std::to_string(seconds) +
                    " s after the last one"};

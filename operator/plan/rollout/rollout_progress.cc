@@ -260,7 +260,11 @@ std::optional<RolloutRecord> begin_rollout(const Revision& next, const std::opti
   record.started_ms = observed.now_ms;
   record.revision = next.hash();
   record.first_new = first_new_broker(observed);
-  if (last && last->phase != RolloutPhase::finished) {
+  // If all brokers serve with the last change, a return to the revision before it would restart them all for nothing.
+  const auto serves_last = [&](const PodFacts& pod) { return pod.serves_with(last->revision); };
+  const bool is_everywhere = last && last->is_under_way() && !last->has_crashed && observed.pods.size() >= 3 &&
+                             std::ranges::all_of(observed.pods, serves_last);
+  if (last && last->phase != RolloutPhase::finished && !is_everywhere) {
     record.previous = last->previous;
     record.previous_level = last->previous_level;
     record.level = last->level;
