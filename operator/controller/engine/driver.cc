@@ -225,7 +225,9 @@ class Driver {
     const std::string available = parent->condition_text(plan::kAvailable, "status");
     const bool is_waiting = ready.reason.starts_with("WaitingFor") || ready.reason == kind_.unreachable_reason ||
                             ready.reason == "PartitionsWithoutLeader" || ready.reason == "ClusterRestoring";
-    ready.needs_user = parent->number_at({"status", "readyReplicas"}) == 0 || ready.reason == "WaitingForBrokers" ||
+    const bool needs_more_brokers =
+        ready.reason == "WaitingForBrokers" || (kind_.has_objects && ready.reason == "WaitingForCluster");
+    ready.needs_user = parent->number_at({"status", "readyReplicas"}) == 0 || needs_more_brokers ||
                        (is_waiting && !available.empty() && available != "True");
     if (ready.needs_user) ready.message += "; " + parent->key().to_string() + " is stalled, and its status says why";
   }
