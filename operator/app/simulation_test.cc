@@ -210,6 +210,7 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
       matches = topic && topic->partition_count() == spec["partitions"] &&
                 world_.kafka.config(topic->name)["retention.ms"] == spec["config"]["retention.ms"].dump();
     } else if (kind == "KafkaGroup") {
+      world_.kafka.set_reachable(true);  // until the next tick
       const auto stored = kafka_->describe_config({admin::ConfigResource::Type::group, spec["groupName"]});
       matches = stored && stored->contains(spec["config"].begin().key());
     } else if (kind == "KafkaUser") {
