@@ -39,6 +39,12 @@ void stop(const api::KafkaCluster& now, const PodFacts& pod, const std::string& 
 }
 
 void begin_stop(const api::KafkaCluster& now, const PodFacts& pod, const ClusterObserved& observed, Plan& plan) {
+  // Such a broker can still get new partitions, which the permit for this one would not take into account.
+  const auto is_stopping = [&](const metadata::BrokerReport& broker) {
+    return broker.id.value() != pod.ordinal && !broker.fenced && !broker.decommission &&
+           broker.is_permitted_to(permit_holder(now));
+  };
+  if (pod.is_ready && std::ranges::any_of(observed.kafka.brokers, is_stopping)) return;
   if (now.replicas < 3) {
     plan.blocked_by.push_back({"TooFewBrokers", "pod " + pod.name,
                                "pod " + pod.name + " keeps running, because the cluster has fewer than three brokers"});
