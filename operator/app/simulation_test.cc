@@ -305,7 +305,11 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
 
   // Kubernetes empties a namespace in any order.
   void delete_namespaces() {
-    const size_t changes = world_.kafka.changes().size();
+    // A rollout may still be under way among brokers that keep crashing.
+    const auto count_changes = [this] {
+      return std::ranges::count_if(world_.kafka.changes(), [](const auto& one) { return !one.starts_with("elect"); });
+    };
+    const int64_t changes = count_changes();
     const int64_t writes = world_.registry.writes + world_.workers.writes;
     for (const char* const name : {"default", "shop"}) {
       const Json metadata{{"name", name}, {"finalizers", {"kubernetes"}}};
@@ -324,7 +328,7 @@ class OperatorSimulation : public testing::TestWithParam<uint32_t> {
     world_.tick();
     for (const std::string& kind : kinds)
       EXPECT_EQ(world_.all(kind).size(), 0u) << kind << "s hold up the deletion of their namespace";
-    EXPECT_EQ(world_.kafka.changes().size(), changes) << "the last restore point needs everything";
+    EXPECT_EQ(count_changes(), changes) << "the last restore point needs everything";
     EXPECT_EQ(world_.registry.writes + world_.workers.writes, writes);
   }
 
