@@ -181,6 +181,8 @@ void give_new_brokers_previous(const RolloutRecord& record, const api::KafkaClus
   objects.back() = kube::Object(std::move(set));
 }
 
+int64_t load_seconds(const api::KafkaCluster& now) { return std::min<int64_t>(now.rollout.canary_seconds, 30); }
+
 // Whether the pod must not get the change now, although its template is outdated.
 bool is_held_back(const PodFacts& pod, const RolloutRecord& record, const ClusterObserved& observed) {
   if (record.is_paused()) {
@@ -293,6 +295,19 @@ Rollout::Rollout(const api::KafkaCluster& now, const std::vector<kube::Object>& 
 void Rollout::hold_back(ClusterObserved& seen) const {
   if (!record_) return;
   for (PodFacts& pod : seen.pods) pod.waits_for_window = adds_brokers_ || is_held_back(pod, *record_, observed_);
+  // If the first two updated pods were away together, as after an eviction, one stops again so the other has its load.
+  std::multimap<int64_t, int32_t> updated;  // by creation
+  for (const PodFacts& pod : observed_.pods) {
+    if (pod.serves_with(record_->revision)) updated.emplace(kube::time_of(pod.created).value_or(-1), pod.ordinal);
+  }
+  if (record_->phase == RolloutPhase::updating && !is_plain_restart_ && !adds_brokers_ && updated.size() == 2 &&
+      now_.replicas > 2 && ready_count(observed_.pods) >= now_.replicas && updated.begin()->first >= 0 &&
+      updated.rbegin()->first - updated.begin()->first < 1000 * load_seconds(now_)) {
+    for (PodFacts& pod : seen.pods) {
+      pod.waits_for_window = pod.ordinal != updated.rbegin()->second;
+      if (!pod.waits_for_window) pod.template_hash.clear();
+    }
+  }
   // A restart for a volume would give the broker the change too.
   for (ClaimFacts& claim : seen.claims) {
     const PodFacts* const pod = seen.find_pod(claim.ordinal);
@@ -335,8 +350,7 @@ std::optional<Block> Rollout::wait() const {
 // While a broker is away, the others lead its partitions, and then they fill its replicas, as they do for a new one.
 // A crash from that load can come late, and Kubernetes needs time to report it.
 std::optional<Block> Rollout::wait_for_load() const {
-  constexpr int64_t kSecondsMax = 30;
-  const int64_t seconds = std::min<int64_t>(now_.rollout.canary_seconds, kSecondsMax);
+  const int64_t seconds = load_seconds(now_);
   const PodFacts* last = nullptr;
   int32_t updated = 0;
   for (const PodFacts& pod : observed_.pods) {

@@ -256,6 +256,21 @@ TEST_F(RolloutPlan, no_group_restarts_before_the_canary_has_carried_the_load_of_
   EXPECT_THAT(steps(), testing::Contains("restart pod orders-kafka-2"));
 }
 
+TEST_F(RolloutPlan, a_stop_is_repeated_if_the_canary_was_away_during_it) {
+  change();
+  start(0);
+  pass();
+  pass(60);
+  for (const int32_t id : {0, 1}) start(id);
+  seen_.pods[0].created = seen_.pods[1].created = kube::time_text(seen_.now_ms);
+  pass(60);
+  EXPECT_THAT(steps(), testing::Contains("restart pod orders-kafka-1"));
+  start(1);
+  seen_.pods[1].created = kube::time_text(seen_.now_ms);
+  pass(60);
+  EXPECT_THAT(steps(), testing::Contains("restart pod orders-kafka-2"));
+}
+
 TEST_F(RolloutPlan, a_broker_that_loses_its_quorum_to_the_change_does_not_get_it) {
   object_["status"]["clusterId"] = "c1";
   change();
