@@ -51,6 +51,12 @@ AclFields resource_filter(ResourceType type, std::optional<std::string> name, Pa
           .permission = kAny};
 }
 
+std::optional<std::string_view> topic_of_saved(std::string_view name) {
+  const size_t digits = name.find_last_not_of("0123456789") + 1;
+  if (digits == name.size() || !name.substr(0, digits).ends_with(kSavedInfix)) return std::nullopt;
+  return name.substr(0, digits - kSavedInfix.size());
+}
+
 Status check_filter(const AclFields& filter) { return check_numbers(filter, true); }
 
 Result<Acl> Acl::from(const AclFields& fields) {

@@ -78,6 +78,11 @@ struct Acl {
   friend auto operator<=>(const Acl&, const Acl&) = default;
 };
 
+// A mirror saves the records that it truncates in the topic NAME.diverged.SECONDS. Returns NAME if `name` has this
+// form.
+inline constexpr std::string_view kSavedInfix = ".diverged.";
+std::optional<std::string_view> topic_of_saved(std::string_view name);
+
 // Fails with invalid_argument if the filter has an unknown number.
 Status check_filter(const AclFields& filter);
 

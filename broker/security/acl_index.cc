@@ -2,6 +2,8 @@
 
 #include <optional>
 
+#include "broker/metadata/image/topic_name.h"
+
 namespace millrace::security {
 namespace {
 
@@ -77,15 +79,27 @@ AclIndex::Verdict AclIndex::verdict_on(const Caller& caller, ResourceType type, 
 
 uint32_t AclIndex::allowed(const Caller& caller, ResourceType type, std::string_view name) const {
   const Verdict verdict = verdict_on(caller, type, name, false);
+  const uint32_t own = operations_of(verdict);
+  std::optional<std::string_view> original = type == ResourceType::topic ? acl::topic_of_saved(name) : std::nullopt;
+  if (!original) return own;
+  // A pattern, or the lack of ACLs, must not open the saved records of a topic that the caller may not use. The longest
+  // names have lost their end, so their topic is unknown.
+  uint32_t inherited = name.size() < metadata::kTopicNameBytesMax ? kAllOperations : 0;
+  for (; original; original = acl::topic_of_saved(*original))
+    inherited &= operations_of(verdict_on(caller, type, *original, false));
+  Verdict named;
+  consult(by_type_[static_cast<size_t>(type)].literal, name, caller, named);
+  return own & (inherited | named.allows);
+}
+
+uint32_t AclIndex::operations_of(const Verdict& verdict) const {
   if (!verdict.has_acls) return is_open_without_acls_ ? kAllOperations : 0;
   return verdict.allows & ~verdict.denies;
 }
 
 bool AclIndex::may_write_a_topic(const Caller& caller) const {
   const auto allows = [&](std::string_view name, bool is_prefix) {
-    const Verdict verdict = verdict_on(caller, ResourceType::topic, name, is_prefix);
-    return verdict.has_acls ? (verdict.allows & ~verdict.denies & bit_of(Operation::write)) != 0
-                            : is_open_without_acls_;
+    return (operations_of(verdict_on(caller, ResourceType::topic, name, is_prefix)) & bit_of(Operation::write)) != 0;
   };
   if (allows("", true)) return true;  // all topics, or those without ACLs
   const auto& writers = by_type_[static_cast<size_t>(ResourceType::topic)].writers;

@@ -28,7 +28,8 @@ class AclIndex {
   // `acls` may be null.
   AclIndex(std::shared_ptr<const metadata::Acls> acls, bool is_open_without_acls);
 
-  // Bit n is set if the operation with number n is allowed. A DENY beats every ALLOW.
+  // Bit n is set if the operation with number n is allowed. A DENY beats every ALLOW. For the saved records of a
+  // topic (acl::topic_of_saved()), the caller also needs the permission on that topic, or an ACL with their exact name.
   uint32_t allowed(const Caller& caller, ResourceType type, std::string_view name) const;
   // Whether the caller may write to a topic of any name, whether it exists or not.
   bool may_write_a_topic(const Caller& caller) const;
@@ -58,6 +59,7 @@ class AclIndex {
   };
   static void consult(const ByName<Resource>& resources, std::string_view name, const Caller& caller, Verdict& verdict);
   Verdict verdict_on(const Caller& caller, ResourceType type, std::string_view name, bool is_prefix) const;
+  uint32_t operations_of(const Verdict& verdict) const;
 
   std::shared_ptr<const metadata::Acls> acls_;
   bool is_open_without_acls_;

@@ -27,6 +27,20 @@ struct AclIndexTest : testing::Test {
   }
 };
 
+TEST_F(AclIndexTest, saved_records_are_protected_like_their_topic) {
+  allow("*", Operation::read);
+  allow("payroll", Operation::read).allows = false;
+  EXPECT_TRUE(may(Operation::read, "orders.diverged.17"));
+  EXPECT_FALSE(may(Operation::read, "payroll.diverged.17"));
+  EXPECT_FALSE(may(Operation::read, "payroll.diverged.17.diverged.18"));
+  EXPECT_FALSE(may(Operation::read, std::string(237, 'p') + ".diverged.17"));
+  allow("payroll.diverged.17", Operation::read);
+  EXPECT_TRUE(may(Operation::read, "payroll.diverged.17"));
+  acls.erase(acls.begin());
+  is_open = true;
+  EXPECT_FALSE(may(Operation::read, "payroll.diverged.18"));
+}
+
 TEST_F(AclIndexTest, an_allowed_operation_implies_describe_but_a_denied_one_does_not_deny_it) {
   allow("a", Operation::read);
   allow("a", Operation::write).allows = false;
