@@ -6,6 +6,7 @@
 
 #include "broker/metadata/commands/commands.h"
 #include "broker/metadata/image/bucket_folder.h"
+#include "broker/metadata/image/mirrors.h"
 #include "broker/metadata/records/image_builder.h"
 #include "broker/objects/object_store.h"
 #include "broker/protocol/compression.h"
@@ -64,6 +65,15 @@ std::vector<std::string> metadata_for_point(const metadata::ClusterImage& image)
     if (belongs_in_point(record)) records.emplace_back(metadata::encode(record).text());
   }
   return records;
+}
+
+void drop_earlier_copies(const metadata::ClusterImage& before, const metadata::ClusterImage& now,
+                         PartitionBackups& partitions) {
+  for (const metadata::TopicChange& change : metadata::TopicChanges::between(before, now)) {
+    if (change.before == nullptr || change.now == nullptr || !is_copied_again(*change.before, *change.now)) continue;
+    partitions.erase(partitions.lower_bound({change.now->id, PartitionIndex{0}}),
+                     partitions.upper_bound({change.now->id, PartitionIndex{INT32_MAX}}));
+  }
 }
 
 Result<Bytes> encode_point(const Point& point) {

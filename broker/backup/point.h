@@ -88,6 +88,10 @@ using PointPointer = std::shared_ptr<const Point>;
 bool is_backed_up(const metadata::TopicImage& topic);
 // Leaves out what belongs to this cluster's brokers and bucket, and delegation tokens.
 std::vector<std::string> metadata_for_point(const metadata::ClusterImage& image);
+// Drops the partitions of the topics that a mirror has copied again. Their new logs would seem to continue the old
+// ones.
+void drop_earlier_copies(const metadata::ClusterImage& before, const metadata::ClusterImage& now,
+                         PartitionBackups& partitions);
 Result<Bytes> encode_point(const Point& point);
 Result<PointPointer> decode_point(const Bytes& bytes, Timestamp time);
 

@@ -114,6 +114,7 @@ Task<Status> Scheduler::write_point(metadata::ImagePointer image) {
               .partitions = last_->partitions};
   const std::set<PartitionId> invalidated = invalidated_;
   for (const PartitionId& id : invalidated) point.partitions.erase(id);
+  if (last_->image) drop_earlier_copies(*last_->image, *image, point.partitions);
   Round round(context_, image, point);
   const bool has_work = co_await round.prepare(probe_key_);
   // The times of points never decrease, so one from the future would do lasting harm.
@@ -138,6 +139,7 @@ Task<Status> Scheduler::write_point(metadata::ImagePointer image) {
     CO_TRY(co_await context_.set_backup(claim, with_point(claim, point)));
     for (const PartitionId& id : invalidated) invalidated_.erase(id);
     probe_key_ = key;
+    point.image = image;
     last_ = std::make_shared<const Point>(point);
   }
   if (point.inconsistency.empty()) co_return ok();

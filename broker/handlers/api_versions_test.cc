@@ -189,7 +189,7 @@ TEST_F(ApiVersionsTest, features_of_this_build_are_named_and_the_clusters_levels
   EXPECT_EQ(response.supported_features[3].name, "group.version");
   EXPECT_EQ(response.supported_features[0].name, "millrace.version");
   EXPECT_EQ(response.supported_features[0].min_version, 1);
-  EXPECT_EQ(response.supported_features[0].max_version, 10);
+  EXPECT_EQ(response.supported_features[0].max_version, 11);
   EXPECT_EQ(response.supported_features[2].name, "transaction.version");
   EXPECT_EQ(response.supported_features[2].max_version, 2);
   ASSERT_EQ(response.finalized_features.size(), 3u);

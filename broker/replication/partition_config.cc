@@ -153,6 +153,7 @@ PartitionConfig partition_config(const metadata::ClusterImage& image, const meta
   config.log.delete_retention_ms = int64(keys::kDeleteRetentionMs);
   config.log.producer_id_expiration_ms =
       metadata::effective_broker_int(image, storage::kProducerIdExpirationMs, broker);
+  config.copy_id = metadata::copy_id_of(topic);
   config.log.tier.id = metadata::tier_id_of(topic.config);
   if (config.log.is_tiered()) set_tier(config.log, values, image, broker);
   // The brokers' default policy may have changed since the topic was tiered.

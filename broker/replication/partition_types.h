@@ -178,6 +178,7 @@ struct PartitionConfig {
   bool may_use_journal = false;
   bool validates_schemas = false;  // Produce checks the schema IDs of keys or values
   metadata::MirrorRole mirror_role{};
+  Uuid copy_id{};                                                  // see metadata::kCopyId
   std::shared_ptr<const std::map<PartitionIndex, Offset>> cuts{};  // of a copy that is being truncated, or null
   Timestamp compacts_from_ms = 0;                                  // compaction waits until then
 

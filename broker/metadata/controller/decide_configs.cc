@@ -43,7 +43,7 @@ const ConfigValues kNothing;
 bool is_hidden(std::string_view name) {
   return name == kMinInsyncOfController || name == kAcceptedLoss || name == kLevelInUse || name == kTierId ||
          name == kFirstEpoch || name == kRestoreId || name == kTrashByDefault || name == kBucketFolder ||
-         name == kEarlierBackup;
+         name == kEarlierBackup || name == kCopyId || name == kCopyTruncations;
 }
 
 Result<Subject> find_subject(const ClusterImage& image, const ConfigResource& resource,

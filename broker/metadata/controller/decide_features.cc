@@ -17,6 +17,8 @@ std::string why_no_downgrade(const ClusterImage& image, const UpdateFeatures::It
     return "clients have used transactions, whose records need level " + std::to_string(kTransactionsLevel);
   }
   if (const int64_t used = level_in_use(image); item.level < used) {
+    if (used == kCheckedCopiesLevel)
+      return "a mirror has copied a topic, whose logs need level " + std::to_string(used);
     if (used == kMirrorsLevel) return "the cluster has had a mirror, whose records need level " + std::to_string(used);
     if (used == kBucketFolderLevel)
       return "the cluster was restored into a folder of its own, which needs level " + std::to_string(used);

@@ -6,6 +6,7 @@
 #include "broker/metadata/controller/mirror_decisions.h"
 #include "broker/metadata/controller/recovery_decisions.h"
 #include "broker/metadata/controller/tier_decisions.h"
+#include "broker/metadata/image/features.h"
 #include "broker/metadata/image/topic_name.h"
 #include "broker/metadata/placement/placement.h"
 #include "broker/metadata/placement/reassignment.h"
@@ -98,8 +99,10 @@ Status add_new_copy(Records& records, const ControllerState& state, const Follow
       command.replication_factor != kDefaultCount
           ? command.replication_factor
           : static_cast<int32_t>(effective_broker_int(state.image(), kDefaultReplicationFactor, context.config));
-  TRY(add_copy(records, state, {.id = id, .name = command.name, .partitions = {}, .config = *command.config},
-               command.epochs, factor, context));
+  TopicImage topic{.id = id, .name = command.name, .partitions = {}, .config = *command.config};
+  if (has_copy_id(state.image(), command))
+    topic.config[std::string(kCopyId)] = id.to_string() + "/" + context.new_uuid().to_string();
+  TRY(add_copy(records, state, std::move(topic), command.epochs, factor, context));
   add_entry(records, {.id = id,
                       .name = command.name,
                       .mirror = command.mirror,
@@ -199,11 +202,20 @@ Status add_partition_changes(Records& records, const ClusterImage& image, const 
     add_cut_epochs(records, topic, *step.next, false);
   } else if (truncated && !truncates) {
     add_cut_epochs(records, topic, *step.expected, true);
+    if (!step.expected->cuts_by_epoch) {
+      const int64_t count =
+          config_int(topic.config, {.name = kCopyTruncations, .type = ConfigType::int64, .fallback = "0"});
+      add_topic_setting(records, topic, kCopyTruncations, std::to_string(count + 1));
+    }
   }
   return ok();
 }
 
 }  // namespace
+
+bool has_copy_id(const ClusterImage& image, const FollowTopic& command) {
+  return command.id.is_zero() && !command.source_id.is_zero() && version_level(image) >= kCheckedCopiesLevel;
+}
 
 Status add_change(Records& records, const ControllerState& state, const FollowTopic& command,
                   const DecisionContext& context) {
@@ -257,7 +269,7 @@ Status add_change(Records& records, const ControllerState& state, const CreateSa
       image.find_topic(entry->saved_in) != nullptr) {
     return Errc::conflict;
   }
-  const std::string suffix = ".diverged." + std::to_string(context.now.wall_ms / 1000);
+  const std::string suffix = std::string(acl::kSavedInfix) + std::to_string(context.now.wall_ms / 1000);
   const TopicImage saved{.id = context.new_uuid(),
                          .name = topic->name.substr(0, kTopicNameBytesMax - suffix.size()) + suffix,
                          .partitions = {},

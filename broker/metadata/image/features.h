@@ -12,7 +12,7 @@ namespace millrace::metadata {
 // level is finalized, and UpdateFeatures refuses a level that some broker does not support. A new cluster starts at the
 // newest level of its first controller. A broker that does not support the cluster's level is refused.
 inline constexpr std::string_view kVersionFeature = "millrace.version";
-inline constexpr FeatureRange kVersionRange{.min = 1, .max = 10};
+inline constexpr FeatureRange kVersionRange{.min = 1, .max = 11};
 
 // The cluster's finalized level; 0 if it has none.
 inline int16_t version_level(const ClusterImage& image) {
@@ -55,6 +55,10 @@ inline constexpr int16_t kBucketFolderLevel = 9;
 
 // From this level on, the cluster has mirrors.
 inline constexpr int16_t kMirrorsLevel = 10;
+
+// From this level on, the logs of a mirror's copy name that copy, and a copy that skips compacted offsets has its keys
+// checked.
+inline constexpr int16_t kCheckedCopiesLevel = 11;
 
 // The feature levels that this build supports.
 inline FeatureRanges own_features() { return {{std::string(kVersionFeature), kVersionRange}}; }

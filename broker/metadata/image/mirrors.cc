@@ -30,4 +30,34 @@ MirrorRole mirror_role(const ClusterImage& image, const Uuid& topic) {
   return found == nullptr ? MirrorRole::none : found->role();
 }
 
+std::vector<Acl> revoked_acls(const ClusterImage& image, const Mirror& mirror) {
+  std::vector<Acl> revoked;
+  for (const Acl& acl : mirror.acls) {
+    if (acl.allows && (!image.acls || image.acls->all.find(acl) == nullptr)) revoked.push_back(acl);
+  }
+  return revoked;
+}
+
+Uuid copy_id_of(const TopicImage& topic) {
+  const auto found = topic.config.find(kCopyId);
+  const std::string prefix = found == topic.config.end() ? "" : topic.id.to_string() + "/";
+  if (prefix.empty() || !found->second.starts_with(prefix)) return Uuid();
+  return Uuid::parse(std::string_view(found->second).substr(prefix.size())).value_or(Uuid());
+}
+
+bool is_copied_again(const TopicImage& before, const TopicImage& now) {
+  const auto truncations_of = [](const TopicImage& topic) {
+    const auto found = topic.config.find(kCopyTruncations);
+    return found == topic.config.end() ? std::string_view() : std::string_view(found->second);
+  };
+  return copy_id_of(before) != copy_id_of(now) || truncations_of(before) != truncations_of(now);
+}
+
+bool has_yielded_since(const ClusterImage& image, std::string_view topic, Timestamp time) {
+  const TopicImage* const found = image.mirrors ? image.find_topic(topic) : nullptr;
+  const MirroredTopic* const entry = found == nullptr ? nullptr : find_mirrored(image, found->id);
+  if (entry == nullptr || entry->role() == MirrorRole::read_only) return false;
+  return entry->role() == MirrorRole::copy || (entry->told_at > Offset{0} && entry->since_ms >= time);
+}
+
 }  // namespace millrace::metadata

@@ -13,6 +13,13 @@
 // What the metadata log knows about mirrors. It has no credentials. See docs/internals/mirrors.md.
 namespace millrace::metadata {
 
+// Hidden entries of a topic's configuration. A copy has the topic ID of its source, so the first, TOPIC_ID/COPY_ID,
+// tells it from an earlier copy that was deleted. It does not apply to a topic that is restored with another ID. The
+// second counts the truncations after which other records can have the same offsets
+// and leader epochs.
+inline constexpr std::string_view kCopyId = "millrace.controller.copy.id";
+inline constexpr std::string_view kCopyTruncations = "millrace.controller.copy.truncations";
+
 // A link to another cluster, the source, whose topics this cluster copies.
 struct Mirror {
   std::string name;
@@ -23,7 +30,7 @@ struct Mirror {
   std::string listener{};  // of this cluster, by which a source that becomes the standby reaches it
   bool is_paused = false;
   bool is_finished = false;  // all topics were promoted, so it picks up no new ones, and no ACLs or quotas
-  // What the mirror has created here, and removes when the source does.
+  // These follow the source. One that does not exist was deleted here, and is not created again.
   std::vector<Acl> acls{};
   std::vector<QuotaEntity> quotas{};
 
@@ -60,7 +67,7 @@ struct MirroredTopic {
   Uuid source_id{};  // zero if the source has no topic IDs
   Stage stage = Stage::copying;
   Timestamp since_ms = 0;  // when it became a copy
-  // No tombstone that the copy needs was written before this time; see PartitionCopy::may_lack_tombstones().
+  // No tombstone that the copy needs was written before this time; see PartitionCopy::check_tombstones().
   Timestamp complete_ms = 0;
 
   Message message = Message::none;
@@ -69,8 +76,10 @@ struct MirroredTopic {
 
   Timestamp promoted_ms = 0;
   bool was_forced = false;
-  bool is_followed = false;    // since the promotion, the source copies this cluster
-  std::vector<Offset> ends{};  // of the copied records in each partition; empty until all leaders have reported them
+  bool is_followed = false;  // since the promotion, the source copies this cluster
+  // Once promoted: where the copied records end in each partition; empty until all leaders have reported them.
+  // Before: see gaps_to().
+  std::vector<Offset> ends{};
 
   std::map<PartitionIndex, Offset> cuts{};
   // Replicas recognize the records to truncate by their leader epochs, so those that are down can do it later.
@@ -79,6 +88,12 @@ struct MirroredTopic {
 
   std::vector<std::string> notes{};  // for people, the newest last
 
+  // Unless it is 0, the copy may skip offsets below this one that the source has compacted, and it has not been shown
+  // yet that no tombstone was among them.
+  Offset gaps_to(PartitionIndex partition) const {
+    const auto index = static_cast<size_t>(partition.value());
+    return stage != Stage::promoted && index < ends.size() ? ends[index] : Offset{0};
+  }
   MirrorRole role() const {
     if (stage == Stage::promoted) return MirrorRole::none;
     return stage == Stage::read_only ? MirrorRole::read_only : MirrorRole::copy;
@@ -102,5 +117,13 @@ const Mirrors& mirrors_of(const ClusterImage& image);
 const Mirror* find_mirror(const ClusterImage& image, std::string_view name);
 const MirroredTopic* find_mirrored(const ClusterImage& image, const Uuid& topic);
 MirrorRole mirror_role(const ClusterImage& image, const Uuid& topic);
+// The permissions that the mirror has copied, and that were deleted here.
+std::vector<Acl> revoked_acls(const ClusterImage& image, const Mirror& mirror);
+
+Uuid copy_id_of(const TopicImage& topic);  // zero if it has none
+// Whether records that the topic had in `before` may have been replaced in a way that their leader epochs do not show.
+bool is_copied_again(const TopicImage& before, const TopicImage& now);
+// Whether the records that a transaction has written to the topic since this time have been given up for a standby's.
+bool has_yielded_since(const ClusterImage& image, std::string_view topic, Timestamp time);
 
 }  // namespace millrace::metadata

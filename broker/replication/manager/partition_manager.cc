@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/metadata/image/features.h"
+#include "broker/metadata/image/mirrors.h"
 #include "broker/metadata/image/recovery.h"
 #include "broker/metadata/state/partition_rules.h"
 #include "broker/replication/logger.h"
@@ -191,12 +192,15 @@ void PartitionManager::apply(metadata::ImagePointer image) {
   bool removed = false;
 
   for (const metadata::TopicChange& change : metadata::TopicChanges::between(*before, *image)) {
+    const bool is_same_topic = change.before != nullptr && change.now != nullptr &&
+                               change.now->id == change.before->id &&
+                               copy_id_of(*change.now) == copy_id_of(*change.before);
     if (change.before != nullptr) {
       state.tiered_topics.erase(metadata::tier_id_of(change.before->config));
       for (size_t i = 0; i < change.before->partitions.size(); ++i) {
         const PartitionIndex index{static_cast<int32_t>(i)};
-        const bool stays = change.now != nullptr && change.now->id == change.before->id &&
-                           i < change.now->partitions.size() && state.is_here(change.now->partitions[i]);
+        const bool stays =
+            is_same_topic && i < change.now->partitions.size() && state.is_here(change.now->partitions[i]);
         if (stays) continue;
         state.note_seeking(change.before->id, index, false);
         if (const auto unopened = state.missing.extract({change.before->name, index})) {
@@ -222,7 +226,7 @@ void PartitionManager::apply(metadata::ImagePointer image) {
       const metadata::PartitionImage& placed = change.now->partitions[i];
       if (!state.is_here(placed)) continue;
       state.note_seeking(change.now->id, index, placed.seeks_longest_log());
-      if (const auto partition = state.table.find(change.now->id, index)) {
+      if (const auto partition = is_same_topic ? state.table.find(change.now->id, index) : nullptr) {
         state.give_remote_log(*partition, config.log.tier.id);
         // A follower's link writes them only after a round of truncations, and a leader may append at once.
         const BrokerId self = state.options.config.self;

@@ -297,6 +297,7 @@ Result<std::shared_ptr<Partition>> PartitionManager::State::open_one(const Openi
        .topic = opening.id.topic,
        .partition = opening.id.partition,
        .topic_id = opening.topic_id,
+       .copy_id = opening.config.copy_id,
        .config = opening.config.log,
        .clock = options.clock,
        .clean_shutdown = opening.clean,

@@ -56,7 +56,8 @@ struct LogOptions {
   std::string directory;  // <log dir>/<topic>-<partition>; open() creates it if it is missing
   std::string topic;      // for log messages
   PartitionIndex partition;
-  Uuid topic_id;  // cluster_mismatch if partition.metadata names another topic
+  Uuid topic_id;   // cluster_mismatch if partition.metadata names another topic
+  Uuid copy_id{};  // unless it is zero: cluster_mismatch if the log was not created with it; see metadata::kCopyId
   LogConfig config;
   Clock* clock = nullptr;
   bool clean_shutdown = false;        // the broker stopped cleanly: trust indexes and producer snapshots

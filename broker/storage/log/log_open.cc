@@ -17,6 +17,8 @@ constexpr uint64_t kOpenBytes = 256 << 10;
 // the order of their creation, but file contents may be lost. So if there are records, this name exists, even if
 // partition.metadata is empty.
 constexpr std::string_view kMarkerPrefix = "topic_id.";
+// The empty file copy_id.<id> is created before that name, so a log that has only the latter is of another copy.
+constexpr std::string_view kCopyPrefix = "copy_id.";
 
 // Kafka's format of partition.metadata.
 std::string format_metadata(const Uuid& topic_id) { return "version: 0\ntopic_id: " + topic_id.to_string(); }
@@ -86,6 +88,13 @@ Status Log::State::create_or_check_directory() {
   if (id && *id != options.topic_id) {
     return Error{Errc::cluster_mismatch, path + " names topic id " + id->to_string() + ", not " +
                                              options.topic_id.to_string() + " of topic " + options.topic};
+  }
+  if (!options.copy_id.is_zero()) {
+    const std::string copy = io::join_path(options.directory, std::string(kCopyPrefix) + options.copy_id.to_string());
+    TRY_ASSIGN(const bool is_same_copy, fs.exists(copy));
+    if (id && !is_same_copy)
+      return Error{Errc::cluster_mismatch, options.directory + " belongs to an earlier copy of topic " + options.topic};
+    if (!is_same_copy) TRY(fs.open(copy, io::OpenMode::create));
   }
   if (is_written) return ok();
   ++names;  // absent, or lost in a power cut before its first flush
