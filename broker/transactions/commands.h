@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -30,6 +31,9 @@ struct EndCommand {
   bool commits = false;
   bool raises_epoch = false;  // EndTxn 5 and later (KIP-890)
 };
+
+// Whether the topic has given up the records that a transaction has written since this time, as in a former primary.
+using HasYielded = std::function<bool(std::string_view topic, Timestamp since)>;
 
 // The producer id and epoch with which the client continues.
 struct ProducerReply {

@@ -1,3 +1,5 @@
+#include <algorithm>
+
 #include "broker/transactions/decisions.h"
 
 namespace millrace::transactions {
@@ -65,8 +67,14 @@ TransactionDecision<ProducerReply> end_with_next_epoch(const Transactions& state
 }  // namespace
 
 TransactionDecision<ProducerReply> decide_end(const Transactions& state, const EndCommand& command, machine::Now now,
-                                              ProducerId unused) {
-  if (state.find(command.id) == nullptr) return refuse(ErrorCode::invalid_producer_id_mapping);
+                                              ProducerId unused, const HasYielded& has_yielded) {
+  const Transaction* const known = state.find(command.id);
+  if (known == nullptr) return refuse(ErrorCode::invalid_producer_id_mapping);
+  const bool is_open =
+      known->state == TransactionState::ongoing && known->producer == command.producer && known->epoch == command.epoch;
+  const auto has_lost = [&](const auto& each) { return has_yielded(each.first, known->started_at); };
+  if (command.commits && is_open && has_yielded && std::ranges::any_of(known->partitions, has_lost))
+    return refuse(command.raises_epoch ? ErrorCode::transaction_abortable : ErrorCode::invalid_txn_state);
   return command.raises_epoch ? end_with_next_epoch(state, command, now, unused)
                               : end_with_same_epoch(state, command, now);
 }

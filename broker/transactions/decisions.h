@@ -45,7 +45,7 @@ TransactionDecision<PartitionsReply> decide_add(const Transactions& state, const
                                                 machine::Now now, size_t bytes_max);
 TransactionDecision<PartitionsReply> decide_verify(const Transactions& state, const AddPartitionsCommand& command);
 TransactionDecision<ProducerReply> decide_end(const Transactions& state, const EndCommand& command, machine::Now now,
-                                              ProducerId unused);
+                                              ProducerId unused, const HasYielded& has_yielded = {});
 TransactionDecision<TransactionDescription> decide_describe(const Transactions& state, const std::string& id);
 TransactionDecision<FatesReply> decide_fates(const Transactions& state, const std::vector<SoughtTransaction>& sought);
 TransactionDecision<ListReply> decide_list(const Transactions& state, const ListCommand& command, machine::Now now);

@@ -36,6 +36,7 @@ struct TransactionCoordinatorOptions {
   // ones wait for the next load. The owner must close the writer, replay the log and call finish_load() again, or call
   // unload(). It must not call the coordinator before it returns.
   std::function<void(PartitionIndex, const Error&)> on_failed;
+  HasYielded has_yielded{};  // called on any thread; empty: never
 };
 
 // The transactional ids in the partitions of __transaction_state that this broker leads. Handlers send commands. The

@@ -166,8 +166,9 @@ void TransactionShard::end(EndCommand command, Done<ProducerReply> done) {
   std::string id = command.id;
   run<ProducerReply>(
       std::move(id),
-      [command = std::move(command)](const Transactions& state, machine::Now now, ProducerId unused) {
-        return decide_end(state, command, now, unused);
+      [command = std::move(command), &has_yielded = options_.has_yielded](const Transactions& state, machine::Now now,
+                                                                          ProducerId unused) {
+        return decide_end(state, command, now, unused, has_yielded);
       },
       refused_producer, std::move(done));
 }

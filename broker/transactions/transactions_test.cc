@@ -32,6 +32,24 @@ TEST(TransactionRecords, a_record_keeps_every_field) {
   EXPECT_EQ(read_transaction_record(transaction_tombstone("id"))->value, std::nullopt);
 }
 
+TEST(Commits, a_transaction_whose_topic_has_yielded_to_a_standby_can_only_abort) {
+  Transaction known = full_transaction();
+  known.state = TransactionState::ongoing;
+  Transactions state;
+  state.apply(Offset{0}, transaction_record("id", known));
+  const auto end = [&](bool commits, bool raises_epoch, const std::string& yielded) {
+    const HasYielded has_yielded = [&](std::string_view topic, Timestamp since) {
+      return topic == yielded && since == 1'000;
+    };
+    return decide_end(state, {"id", known.producer, known.epoch, commits, raises_epoch}, {}, kNoProducerId, has_yielded)
+        .reply.reply.error;
+  };
+  EXPECT_EQ(end(true, true, "b"), protocol::ErrorCode::transaction_abortable);
+  EXPECT_EQ(end(true, false, "b"), protocol::ErrorCode::invalid_txn_state);
+  EXPECT_EQ(end(false, true, "b"), protocol::ErrorCode::none);
+  EXPECT_EQ(end(true, true, "other"), protocol::ErrorCode::none);
+}
+
 Fate fate(TransactionState is, int16_t client_version, const std::string& topic, int16_t epoch) {
   Transaction known = full_transaction();
   known.state = is;

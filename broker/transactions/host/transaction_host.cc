@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "broker/base/logger.h"
+#include "broker/metadata/image/mirrors.h"
 
 namespace millrace::transactions {
 namespace {
@@ -26,7 +27,10 @@ class TransactionHost::Coordinator final : public machine::HostedCoordinator {
                        .markers = &markers,
                        .config = options.config,
                        .take_producer_id = options.take_producer_id,
-                       .on_failed = std::move(on_failed)}) {}
+                       .on_failed = std::move(on_failed),
+                       .has_yielded = [images = options.images](std::string_view topic, Timestamp since) {
+                         return has_yielded_since(*images->load(), topic, since);
+                       }}) {}
 
   TransactionCoordinator& transactions() { return transactions_; }
 
