@@ -21,7 +21,7 @@ Error bad_property(std::string_view name, const std::string& why) {
 
 Result<std::optional<machine::Pattern>> parse_pattern(std::string_view text) {
   if (text.empty()) return std::optional<machine::Pattern>();
-  Result<machine::Pattern> pattern = machine::Pattern::parse(text);
+  Result<machine::Pattern> pattern = machine::Pattern::parse(protocol::pattern_of_list(text));
   if (pattern) return std::optional(*std::move(pattern));
   return Error{Errc::invalid_config,
                "'" + std::string(text.substr(0, 200)) + "' is not a regular expression: " + pattern.error().context};

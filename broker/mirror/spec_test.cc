@@ -22,6 +22,17 @@ TEST(Spec, a_pattern_selects_no_reserved_topic_but_a_name_does) {
   EXPECT_FALSE(spec->has_group("g"));
 }
 
+TEST(Spec, a_pattern_can_be_a_list_of_mirror_maker) {
+  const Result<Spec> spec = spec_with({{"topics.pattern", "orders,pay.* , x{1,2},[,y]z,"},
+                                       {"topics.exclude", "pay1.*, pay2.*"},
+                                       {"groups.pattern", "a,b"}});
+  ASSERT_TRUE(spec);
+  for (const char* name : {"orders", "pay3", "xx", "yz"}) EXPECT_TRUE(spec->has_topic(name)) << name;
+  for (const char* name : {"pay1", "pay2", "xxx", "z"}) EXPECT_FALSE(spec->has_topic(name)) << name;
+  for (const char* name : {"a", "b", "a,b"}) EXPECT_TRUE(spec->has_group(name)) << name;
+  EXPECT_FALSE(spec_with({{"topics.pattern", "a),(b"}}));
+}
+
 TEST(Spec, a_tenant_brings_no_schemas) {
   const Result<Spec> spec = spec_with({{"tenant.prefixes", "_"}, {"topics.names", "_schemas"}});
   EXPECT_TRUE(spec->has_topic("_own"));

@@ -45,7 +45,7 @@ millrace_batches(unused_messages unused_messages broker/protocol/messages SRCS $
 millrace_batches(hot_messages hot_messages broker/protocol/messages SRCS ${hot_sources})
 millrace_batches(messages messages broker/protocol/messages COLD SRCS ${message_sources})
 broker_library(protocol COLD
-  SRCS ${messages}
+  SRCS mirror_api.cc ${messages}
   HOT api_key.cc compression.cc decompression.cc end_marker.cc frame.cc hash.cc int8_array.cc reader.cc record_batch.cc writer.cc ${hot_messages}
   TESTS decoded_memory_test.cc dialogues_test.cc end_marker_test.cc mutation_test.cc old_versions_test.cc reader_writer_test.cc record_batch_test.cc record_batch_vectors_test.cc vectors_test.cc
   APART decompression.cc

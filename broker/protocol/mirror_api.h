@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 // The constants of ManageMirrors, which the broker, the operator and the command share.
@@ -22,10 +23,15 @@ enum class MirrorAction : int8_t {
 // What a standby tells its source about a topic.
 enum class HandOver : int8_t { refuse_writes = 1, accept_writes, follow };
 
+// MirrorMaker 2 separates patterns by commas, as in "orders, shop-.*". Returns one regular expression for such a list.
+// It also matches what the text itself does, because the name of a group can have a comma.
+std::string pattern_of_list(std::string_view text);
+
 namespace mirror_property {
 inline constexpr std::string_view kSource = "bootstrap.servers";  // HOST:PORT,...
 // A topic or group is selected if it has one of the names or matches the pattern, unless it matches the exclusion.
-// Patterns are regular expressions of RE2 for the whole name. They select no topic that begins with two underscores.
+// Patterns are regular expressions of RE2 for the whole name, or lists of them. They select no topic that begins with
+// two underscores.
 inline constexpr std::string_view kTopics = "topics.pattern";
 inline constexpr std::string_view kTopicNames = "topics.names";
 inline constexpr std::string_view kExcludedTopics = "topics.exclude";

@@ -14,7 +14,9 @@ void add_mirror_definition(CLI::App* verb, MirrorDefinition& definition) {
       ->required();
   add_text_option(verb, "--source-config", definition.source_config, "FILE",
                   "Settings for TLS and SASL at the source, as in the client.properties of Java clients");
-  add_text_option(verb, "--topics", definition.topics, "REGEX", "Copy the topics whose whole name matches")->required();
+  add_text_option(verb, "--topics", definition.topics, "REGEX",
+                  "Copy the topics whose whole name matches; commas separate alternatives")
+      ->required();
   add_text_option(verb, "--exclude-topics", definition.excluded_topics, "REGEX", "Leave out these topics");
   CLI::Option* const groups = add_text_option(verb, "--groups", definition.groups, "REGEX",
                                               "Copy the offsets of these consumer groups. Default: of none");

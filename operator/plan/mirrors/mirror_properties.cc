@@ -113,7 +113,7 @@ NamePattern::NamePattern(const std::string& text) {
   options.set_log_errors(false);
   options.set_never_capture(true);
   options.set_max_mem(kMemoryMax);
-  compiled_ = std::make_shared<const RE2>(text, options);
+  compiled_ = std::make_shared<const RE2>(protocol::pattern_of_list(text), options);
 }
 
 bool NamePattern::matches(const std::string& name) const { return compiled_ && RE2::FullMatch(name, *compiled_); }
