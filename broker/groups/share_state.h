@@ -27,6 +27,10 @@ struct ShareHead {
   Offset start = kNoOffset;  // the first unfinished offset, or `end`
   int64_t unfinished = 0;    // the number of unfinished offsets below `end`
   Bytes epochs{};            // the leader epochs of the last records. Only leaders read it
+
+  // A mirror marks the heads that it has copied with the epoch -1, which leaders ignore. Their first write replaces it.
+  static Bytes copied_epochs() { return Bytes::copy_of(std::string_view("\x01\x00", 2)); }
+  bool is_copied() const { return epochs.size() == 2 && epochs == copied_epochs(); }
   friend bool operator==(const ShareHead&, const ShareHead&) = default;
 };
 

@@ -10,7 +10,8 @@ broker_library(metadata COLD
     controller/decide_heartbeat.cc controller/decide_partitions.cc controller/decide_permits.cc
     controller/decide_quotas.cc controller/decide_tick.cc controller/decide_tokens.cc controller/decide_topics.cc
     controller/decide_users.cc controller/decide_tiers.cc controller/decide_recovery.cc controller/decide_trash.cc
-    config/mirrored_config.cc controller/decide_mirrored_topics.cc controller/decide_mirrors.cc image/mirrors.cc
+    config/mirrored_config.cc controller/decide_mirrored_access.cc controller/decide_mirrored_topics.cc
+    controller/decide_mirrors.cc image/mirrors.cc
     records/image_builder_mirrors.cc records/mirror_records.cc controller/decide_schemas.cc
     image/image_store.cc image/listener.cc image/topic_name.cc image/tiers.cc image/recovery.cc image/earlier_backup.cc
     placement/balancer.cc placement/balancer_moves.cc placement/decide_decommission.cc placement/decide_growth.cc placement/decide_reassignment.cc

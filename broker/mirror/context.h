@@ -58,6 +58,7 @@ struct Context {
 
   std::function<bool()> is_controller;
   std::function<void(metadata::ChangeMirrors, std::function<void(Status)>)> change_metadata;  // on this broker
+  std::function<void(metadata::AlterConfigs, std::function<void(Result<metadata::AlterConfigsReply>)>)> alter_configs;
   std::function<void()> create_offsets_topic;
   std::function<void(BrokerId, Step, Bytes, Duration timeout, std::function<void(Result<Bytes>)>)> call_broker;
 

@@ -18,6 +18,11 @@ enum class Step : int8_t {
   store_settings,  // StoredSettings; the response is true
   load_settings,   // an ID; the response is StoredSettings
   rewind,          // RewindRequest; the response names the groups that keep their offsets
+  gaps,            // the name of a mirror, GapReports
+  list_offsets,    // ListRequest; the response is a vector of GroupHere
+  commit_shares,   // like commit, for the start offsets of share groups
+  forget,          // like commit; deletes the offsets of the items if they are copied ones
+  forget_shares,
 };
 
 // Why the copy of a partition needs a person.
@@ -60,6 +65,15 @@ struct PartitionReport {
                     s.skipped, s.producers);
   }
 };
+
+// A leader asks for another value of MirroredTopic::gaps_to() than the one that it has seen.
+struct GapReport {
+  LeaderEpoch leader_epoch;
+  Offset seen, wanted;
+
+  static auto fields(auto& s) { return std::tie(s.leader_epoch, s.seen, s.wanted); }
+};
+using GapReports = std::map<Uuid, std::map<PartitionIndex, GapReport>>;
 
 struct SurveyRequest {
   std::string mirror;
@@ -140,6 +154,29 @@ enum class CommitOutcome : int8_t {
   refused,
   held_up,  // The group has members, and an offset that is neither theirs nor the source's.
   differs,  // A client has committed an offset here, which stays although the source's may be newer.
+};
+
+// Asks a coordinator for the offsets that groups have in these topics.
+struct ListRequest {
+  std::vector<Uuid> topics;
+  uint32_t coordinated = 0;  // see RewindRequest
+
+  static auto fields(auto& s) { return std::tie(s.topics, s.coordinated); }
+};
+
+struct GroupHere {
+  struct Position {
+    Offset offset;
+    bool is_copied = false;
+
+    static auto fields(auto& s) { return std::tie(s.offset, s.is_copied); }
+  };
+  std::string group;
+  bool is_share = false;
+  Uuid topic;
+  std::map<PartitionIndex, Position> positions{};
+
+  static auto fields(auto& s) { return std::tie(s.group, s.is_share, s.topic, s.positions); }
 };
 
 // Comes before a truncation, because other records will get the offsets above the cuts.

@@ -10,6 +10,7 @@
 #include "broker/machine/shards/pattern.h"
 #include "broker/metadata/config/schemas_config.h"
 #include "broker/metadata/config/topic_config.h"
+#include "broker/protocol/mirror_api.h"
 #include "broker/schemas/client/transports.h"
 #include "cli/base/cli11.h"
 #include "cli/base/quantities.h"
@@ -34,7 +35,7 @@ struct MirrorCheckOptions {
 // Empty for an empty pattern.
 Result<NameFilter> name_filter(const std::string& pattern, const std::string& excluded) {
   if (pattern.empty()) return NameFilter();
-  const Result<machine::Pattern> wanted = machine::Pattern::parse(pattern);
+  const Result<machine::Pattern> wanted = machine::Pattern::parse(protocol::pattern_of_list(pattern));
   if (!wanted) return misuse("'" + pattern + "' is not a regular expression: " + wanted.error().context);
   TRY_ASSIGN(NameFilter is_excluded, name_filter(excluded, ""));
   return NameFilter([wanted = *wanted, is_excluded = std::move(is_excluded)](const std::string& name) {

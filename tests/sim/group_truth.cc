@@ -68,10 +68,10 @@ void GroupTruth::refused(const std::string& group, const Place& place, Moment be
   commits_[{group, place}].erase(begun);
 }
 
-bool GroupTruth::may_have_committed(const std::string& group, const Place& place, int64_t offset) const {
+bool GroupTruth::may_have_passed(const std::string& group, const Place& place, int64_t offset) const {
   const auto found = commits_.find({group, place});
   return found != commits_.end() && std::any_of(found->second.begin(), found->second.end(),
-                                                [&](const auto& each) { return each.second.offset == offset; });
+                                                [&](const auto& each) { return each.second.offset >= offset; });
 }
 
 void GroupTruth::fetched(const std::string& group, const Place& place, int64_t offset, Moment begun) {

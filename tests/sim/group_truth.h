@@ -42,8 +42,8 @@ class GroupTruth {
 
   void fetched(const std::string& group, const Place& place, int64_t offset, Moment begun);  // -1: none
 
-  // Whether a member has sent a commit of that offset that was not refused.
-  bool may_have_committed(const std::string& group, const Place& place, int64_t offset) const;
+  // Whether a member has sent a commit of that offset or a higher one that was not refused.
+  bool may_have_passed(const std::string& group, const Place& place, int64_t offset) const;
 
   // Of its newest records some are gone: generations may come again, and offsets that it committed before.
   void given_up(const std::string& group);

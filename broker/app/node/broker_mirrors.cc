@@ -30,6 +30,13 @@ void Broker::open_mirrors() {
     controller->change_mirrors(std::move(command),
                                [controller, done = std::move(done)](Status outcome) { done(std::move(outcome)); });
   };
+  context.alter_configs = [this](metadata::AlterConfigs command,
+                                 std::function<void(Result<metadata::AlterConfigsReply>)> done) {
+    const std::shared_ptr<metadata::LocalController> controller = quorum.member->host().controller();
+    if (controller == nullptr) return done(Errc::not_controller);
+    controller->alter_configs(std::move(command),
+                              [controller, done = std::move(done)](auto reply) { done(std::move(reply)); });
+  };
   context.create_offsets_topic = [this] { membership.controller->ensure_offsets_topic([](const Result<int32_t>&) {}); };
   coordinators.mirror_requests = std::make_unique<server::PeerRequests>(*quorum.peer_route);
   context.call_broker = step_caller<protocol::MirrorStepRequest>(*coordinators.mirror_requests);

@@ -174,7 +174,11 @@ GroupDecision<AllCommits> decide_read_commits(const Groups& groups) {
       TopicCommits& to = all.topics.emplace_back(TopicCommits{id, topic, {}});
       to.commits.reserve(partitions.size());
       for (const auto& [index, committed] : partitions) {
-        to.commits.push_back({index, committed.offset, committed.topic_id});
+        to.commits.push_back({.partition = index,
+                              .offset = committed.offset,
+                              .topic_id = committed.topic_id,
+                              .is_copied = committed.is_copied,
+                              .committed_at = committed.committed_at});
       }
     }
   }

@@ -108,7 +108,9 @@ void add_share_commits(const ShareGroups& groups, const ClusterView& cluster, Al
                               .offset = has_begun ? head.start : initial,
                               .topic_id = topic,
                               .share_end = has_begun ? head.end : initial,
-                              .share_unfinished = head.unfinished});
+                              .share_unfinished = head.unfinished,
+                              .has_begun = has_begun,
+                              .is_copied = head.is_copied()});
       }
     }
   }

@@ -186,6 +186,9 @@ struct TopicCommits {
     // For a share group, these are ShareHead::end and ShareHead::unfinished, and `offset` is ShareHead::start.
     Offset share_end = kNoOffset;
     int64_t share_unfinished = 0;
+    bool has_begun = true;  // A share group has no start offset until its first fetch; `offset` is then an estimate.
+    bool is_copied = false;
+    Timestamp committed_at = kNoTimestamp;
   };
   std::string group;
   std::string topic;

@@ -52,15 +52,24 @@ struct CreateSavedTopic {
   Uuid topic;
 };
 
-// Makes the ACLs and quotas that the mirror has created equal to these. What others have created stays as it is.
-struct FollowAccess {
+// Makes the ACLs that follow the mirror's source equal to those of the source. It never creates an ACL again that was
+// deleted here. What others have created stays, unless the two clusters are a primary and its standby.
+struct FollowAcls {
   std::string mirror;
-  std::optional<std::vector<Acl>> acls;
-  std::optional<std::map<QuotaEntity, QuotaLimits>> quotas;
+  std::vector<Acl> created;
+  std::vector<Acl> kept{};     // These stay if they exist, and are not created.
+  std::vector<Acl> revoked{};  // The source had copied these from this cluster, and has deleted them.
+  bool is_paired = false;      // The source has a mirror of this cluster.
+};
+
+// The same for quotas. One that was set or deleted here stays as it is.
+struct FollowQuotas {
+  std::string mirror;
+  std::map<QuotaEntity, QuotaLimits> quotas;
 };
 
 struct ChangeMirrors {
-  std::variant<SetMirror, FollowTopic, StepTopics, CreateSavedTopic, FollowAccess> change;
+  std::variant<SetMirror, FollowTopic, StepTopics, CreateSavedTopic, FollowAcls, FollowQuotas> change;
 };
 
 // Whether FollowTopic raises this epoch. It stays a few elections ahead, so that the copy need not wait after one.

@@ -87,12 +87,62 @@ TEST_F(MirrorDecisions, a_mirror_removes_only_the_acls_that_it_has_created) {
   const Acl own{.name = "t", .principal = "User:own", .host = "*"},
       copied{.name = "t", .principal = "User:a", .host = "*"};
   cluster_.state.apply(cluster_.image().applied.next(), AclRecord{own, true});
-  EXPECT_EQ(change(FollowAccess{"m", std::vector{own, copied}, {}}), "ok");
+  EXPECT_EQ(change(FollowAcls{"m", {own, copied}}), "ok");
   EXPECT_EQ(cluster_.image().acls->all.size(), 2U);
   EXPECT_EQ(mirrors_of(*cluster_.restored()), mirrors_of(cluster_.image()));
-  EXPECT_EQ(change(FollowAccess{"m", std::vector<Acl>(), {}}), "ok");
+  EXPECT_EQ(change(FollowAcls{"m", {}}), "ok");
   EXPECT_NE(cluster_.image().acls->all.find(own), nullptr);
   EXPECT_EQ(cluster_.image().acls->all.find(copied), nullptr);
+}
+
+TEST_F(MirrorDecisions, a_permission_that_was_revoked_here_returns_only_if_the_source_grants_it_again) {
+  const Acl acl{.name = "t", .principal = "User:a", .host = "*"};
+  EXPECT_EQ(change(FollowAcls{"m", {acl}}), "ok");
+  cluster_.state.apply(cluster_.image().applied.next(), AclRecord{acl, false});
+  EXPECT_EQ(change(FollowAcls{"m", {acl}}), "ok");
+  EXPECT_EQ(revoked_acls(cluster_.image(), *find_mirror(cluster_.image(), "m")), std::vector{acl});
+  EXPECT_EQ(change(FollowAcls{"m", {}}), "ok");
+  EXPECT_EQ(change(FollowAcls{"m", {acl}}), "ok");
+  EXPECT_NE(cluster_.image().acls->all.find(acl), nullptr);
+}
+
+TEST_F(MirrorDecisions, only_a_former_primary_deletes_its_own_permission_that_the_source_has_revoked) {
+  const Acl acl{.name = "t", .principal = "User:a", .host = "*"};
+  cluster_.state.apply(cluster_.image().applied.next(), AclRecord{acl, true});
+  EXPECT_EQ(change(FollowAcls{"m", {}, {}, {acl}, true}), "ok");
+  EXPECT_NE(cluster_.image().acls->all.find(acl), nullptr);
+  MirroredTopic next = entry();
+  next.told_at = Offset{1};
+  EXPECT_EQ(change(StepTopics{{{entry(), next}}}), "ok");
+  EXPECT_EQ(change(FollowAcls{"m", {}, {}, {acl}, true}), "ok");
+  EXPECT_TRUE(!cluster_.image().acls || cluster_.image().acls->all.find(acl) == nullptr);
+}
+
+TEST_F(MirrorDecisions, a_quota_that_was_set_here_no_longer_follows_the_source) {
+  const QuotaEntity ann{.user = "ann"};
+  const auto follow_quota = [&](double rate) {
+    EXPECT_EQ(change(FollowQuotas{"m", {{ann, {{QuotaKey::producer_byte_rate, rate}}}}}), "ok");
+    return cluster_.image().quotas->entities.find(ann)->at(QuotaKey::producer_byte_rate);
+  };
+  EXPECT_EQ(follow_quota(5), 5);
+  EXPECT_EQ(follow_quota(9), 9);
+  EXPECT_TRUE(cluster_(AlterClientQuotas{{{{{"user", "ann"}}, {{"producer_byte_rate", 1.0}}}}}).entities[0]);
+  EXPECT_EQ(follow_quota(9), 1);
+}
+
+TEST_F(MirrorDecisions, each_copy_of_a_topic_and_each_truncation_can_be_told_from_the_last) {
+  const TopicImage first = topic();
+  EXPECT_EQ(step(Stage::truncating, {{PartitionIndex{0}, Offset{0}}}), "ok");
+  EXPECT_EQ(step(Stage::copying), "ok");
+  EXPECT_TRUE(is_copied_again(first, topic()));
+  EXPECT_TRUE(copy_id_of(topic()).is_zero());
+  cluster_.set_level(kCheckedCopiesLevel);
+  const Uuid id = Uuid::from_random(5, 6);
+  EXPECT_EQ(change(FollowTopic{"m", "u", id, Uuid(), {LeaderEpoch{0}}, ConfigValues(), 3}), "ok");
+  TopicImage second = *cluster_.image().find_topic(id);
+  EXPECT_FALSE(copy_id_of(second).is_zero());
+  second.id = id_;  // as after a restore under another name
+  EXPECT_TRUE(copy_id_of(second).is_zero());
 }
 
 TEST_F(MirrorDecisions, a_cluster_that_has_had_a_mirror_keeps_its_level) {

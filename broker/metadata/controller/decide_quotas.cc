@@ -1,6 +1,7 @@
 #include <cmath>
 #include <set>
 
+#include "broker/metadata/controller/mirror_decisions.h"
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/level_in_use.h"
 #include "broker/metadata/image/quota_entities.h"
@@ -72,6 +73,7 @@ Decision<AlterClientQuotasReply> decide(const ClusterImage& image, const AlterCl
     if (const Result<QuotaEntity> entity = entity_of(item)) ++mentions[*entity];
   }
   size_t entities = image.quotas ? image.quotas->entities.size() : 0;
+  std::set<QuotaEntity> changed;
   const auto alter = [&](const AlterClientQuotas::Item& item) -> Status {
     TRY(require_level(image, kQuotasLevel, "client quotas"));
     TRY_ASSIGN(const QuotaEntity entity, entity_of(item));
@@ -87,9 +89,11 @@ Decision<AlterClientQuotasReply> decide(const ClusterImage& image, const AlterCl
     if (before.empty()) ++entities;
     if (after.empty()) --entities;
     if (!command.validate_only) add(decision.records, ClientQuotaRecord{entity, after});
+    if (!command.validate_only && !after.empty()) changed.insert(entity);
     return ok();
   };
   for (const AlterClientQuotas::Item& item : command.entities) decision.reply.entities.push_back(alter(item));
+  release_mirrored_quotas(decision.records, image, changed);
   if (!decision.records.empty()) add_level_in_use(decision.records, image, kQuotasLevel);
   return decision;
 }

@@ -49,6 +49,15 @@ Task<Done> refresh(std::shared_ptr<Watch> watch) {
   co_return {};
 }
 
+Task<Status> warn_of_empty_selection(const Context& context, AccessPointer access, Response& response) {
+  Source source(context);
+  source.use(access);
+  CO_TRY_ASSIGN(const SourceView view, co_await source.view(std::nullopt));
+  if (std::ranges::none_of(view.topics, [&](const auto& each) { return access->spec.has_topic(each.first); }))
+    response.warnings.emplace_back(kNoTopicSelected);
+  co_return ok();
+}
+
 Task<Result<std::string>> cluster_at(const Context& context, AccessPointer access) {
   Source source(context);
   source.use(std::move(access));
@@ -118,7 +127,7 @@ Task<Result<Response>> Admin::describe(const Request& request) {
   co_return response;
 }
 
-Task<Status> Admin::put(const Request& request, std::string listener) {
+Task<Status> Admin::put(const Request& request, std::string listener, Response& response) {
   const metadata::ImagePointer image = context_.image();
   CO_TRY(require_level(*image, metadata::kMirrorsLevel, "mirrors"));
   CO_TRY(check_name(request.name));
@@ -166,8 +175,10 @@ Task<Status> Admin::put(const Request& request, std::string listener) {
     next.is_finished = false;
   if (next == before) co_return ok();
   CO_TRY(check_start_of_import(*image, before ? &*before : nullptr, next));
+  const bool selects_anew = !before || selection(*before) != selection(next);
   CO_TRY(co_await context_.set_mirror(std::move(before), std::move(next)));
   find(request.name, true);
+  if (selects_anew) co_await within(*context_.loop, seconds(2), warn_of_empty_selection(context_, access, response));
   co_return ok();
 }
 
@@ -252,7 +263,7 @@ Task<Result<Response>> Admin::serve(Request request, std::string listener) {
   Response response;
   if (action == MirrorAction::hand_over) co_return co_await hand_over(request, std::move(listener));
   if (action == MirrorAction::create || action == MirrorAction::put) {
-    CO_TRY(co_await put(request, std::move(listener)));
+    CO_TRY(co_await put(request, std::move(listener), response));
     co_return response;
   }
   const bool describes = action == MirrorAction::list || action == MirrorAction::describe;

@@ -21,7 +21,7 @@ class Admin {
  private:
   std::shared_ptr<Watch> find(const std::string& name, bool wakes);  // null if there is no such mirror
   Task<Result<Response>> describe(const Request& request);
-  Task<Status> put(const Request& request, std::string listener);
+  Task<Status> put(const Request& request, std::string listener, Response& response);
   Task<Status> set_paused(Watch& watch, const Request& request, Response& response);
   Task<Status> remove(Watch& watch, const Request& request, Response& response);
   Task<Result<Response>> hand_over(const Request& request, std::string listener);

@@ -18,9 +18,16 @@ bool needs_source(const metadata::ClusterImage& image, const std::string& mirror
   const std::vector<const MirroredTopic*> topics = topics_of(image, mirror);
   return find_mirror(image, mirror) != nullptr &&
          (!find_mirror(image, mirror)->is_finished ||
-          std::any_of(topics.begin(), topics.end(), [&](const MirroredTopic* entry) {
-            return entry->message != MirroredTopic::Message::none || is_watched(image, *entry, now_ms);
-          }));
+          std::any_of(topics.begin(), topics.end(),
+                      [&](const MirroredTopic* entry) {
+                        return entry->message != MirroredTopic::Message::none || is_watched(image, *entry, now_ms);
+                      }) ||
+          // The standby must be seen without a revoked permission, or that could never be granted again.
+          (std::ranges::any_of(topics,
+                               [&](const MirroredTopic* entry) {
+                                 return entry->is_followed && image.find_topic(entry->id) != nullptr;
+                               }) &&
+           !revoked_acls(image, *find_mirror(image, mirror)).empty()));
 }
 
 Task<Done> sample_ends(Watch& watch, Source& source, const SourceView& view) {
@@ -72,9 +79,10 @@ Task<Status> Driver::follow_source_once(Source& source, bool is_thorough) {
     watch.note("following the topics", topics);
   }
   if (mirror != nullptr && !mirror->is_paused && is_thorough) {
-    Status access = ok();
-    if (!mirror->is_finished) access = co_await follow_access(watch, source);
-    watch.note("copying ACLs and quotas", access);
+    const Status access = co_await follow_access(watch, source);
+    watch.note("copying ACLs", access);
+    const Status configs = co_await follow_group_configs(watch, source);
+    watch.note("copying the configurations of groups", configs);
     co_await name_applications(watch, source, *view);
   }
   co_await sample_ends(watch, source, *view);
@@ -120,6 +128,7 @@ Task<Done> Driver::follow_offsets() {
     const Mirror* const mirror = find_mirror(*image, watch.name);
     if (began >= repeat_at) {
       repeat_at = began + kRepeatEvery;
+      watch.looks_for_deleted_groups = true;
       for (auto& group : watch.groups) {
         for (auto& position : group.second.positions) {
           if (mirror_role(*image, position.first.first) == metadata::MirrorRole::copy) position.second.copied.reset();
@@ -194,6 +203,8 @@ Task<Done> Driver::maintain() {
     const Result<bool> ends = co_await record_ends(watch, *survey);
     const Status truncated = co_await continue_truncation(watch, *survey);
     watch.note("truncating", truncated);
+    const Status gaps = co_await follow_gaps(watch);
+    watch.note("noting compacted offsets", gaps);
     const Status stored = co_await store_notes();
     watch.note("storing the status", stored);
     measure();

@@ -2,7 +2,10 @@
 #include <algorithm>
 #include <cmath>
 
+#include "broker/metadata/config/schemas_config.h"
 #include "broker/metadata/image/quota_entities.h"
+#include "broker/metadata/image/topic_name.h"
+#include "broker/mirror/control/access_rules.h"
 #include "broker/mirror/control/tasks.h"
 #include "broker/protocol/messages/describe_acls.h"
 #include "broker/protocol/messages/describe_client_quotas.h"
@@ -11,60 +14,82 @@ namespace millrace::mirror {
 namespace {
 
 using metadata::Acl;
-using metadata::ResourceType;
+using Quotas = std::map<metadata::QuotaEntity, metadata::QuotaLimits>;
 
-template <class Names>
-bool applies_to_one(const Acl& acl, const Names& names) {
-  if (!acl.is_prefix) return acl.name == "*" || names.contains(acl.name);
-  const auto next = names.lower_bound(acl.name);
-  return next != names.end() && next->starts_with(acl.name);
-}
-
-// ACLs on the cluster are left out, because they would let the source choose this cluster's administrators.
-std::vector<Acl> select_acls(const Watch& watch, const Spec& spec, std::vector<Acl> acls) {
-  const metadata::ImagePointer image = watch.context.image();
-  std::set<std::string> topics, groups, principals;
-  for (const MirroredTopic* const entry : topics_of(*image, watch.name)) topics.insert(entry->name);
-  for (const auto& each : watch.groups) {
-    if (spec.has_group(each.first)) groups.insert(each.first);
-  }
-  const auto is_of_topics = [&](const Acl& acl) {
-    return acl.type == ResourceType::topic && (applies_to_one(acl, topics) || spec.has_topic(acl.name));
-  };
-  for (const Acl& acl : acls) {
-    if (is_of_topics(acl)) principals.insert(acl.principal);
-  }
-  const std::vector<Acl>& copied = find_mirror(*image, watch.name)->acls;
-  std::erase_if(acls, [&](const Acl& acl) {
-    // Only a revocation removes an ACL. It may cover other topics too, and a new controller does not know the groups
-    // yet.
-    if (std::binary_search(copied.begin(), copied.end(), acl)) return false;
-    if (acl.type == ResourceType::transactional_id) return acl.allows && !principals.contains(acl.principal);
-    if (acl.type != ResourceType::group) return !is_of_topics(acl);
-    return !applies_to_one(acl, groups) && !spec.has_group(acl.name);
-  });
-  return acls;
-}
-
-Task<Result<std::vector<Acl>>> read_acls(Watch& watch, Source& source) {
+Task<Result<SourceAcls>> read_acls(Source& source) {
   constexpr int8_t kAny = 1;
   const protocol::DescribeAclsRequest request{kAny, std::nullopt, kAny, std::nullopt, std::nullopt, kAny, kAny};
   CO_TRY_ASSIGN(const protocol::DescribeAclsResponse response, co_await source.call(Source::kAnyBroker, request));
   CO_TRY(check_code(response.error_code, "reading the ACLs", response.error_message));
-  std::vector<Acl> acls;
+  SourceAcls acls;
   for (const auto& resource : response.resources) {
     for (const auto& one : resource.acls) {
-      Result<Acl> acl =
-          Acl::from({resource.resource_type, resource.resource_name, resource.pattern_type,
-                     source.access().spec.principal_here(one.principal), one.host, one.operation, one.permission_type});
-      // Without a denial, the other ACLs would allow too much.
-      if (!acl && one.permission_type != static_cast<int8_t>(acl::Permission::allow))
-        co_return Error{Errc::io, "a denial for " + one.principal + " is not valid here: " + acl.error().context};
-      if (acl) acls.push_back(*std::move(acl));
+      const std::string principal = source.access().spec.principal_here(one.principal);
+      Result<Acl> acl = Acl::from({resource.resource_type, resource.resource_name, resource.pattern_type, principal,
+                                   one.host, one.operation, one.permission_type});
+      if (acl) {
+        acls.valid.push_back(*std::move(acl));
+      } else if (one.permission_type != static_cast<int8_t>(acl::Permission::allow)) {
+        Acl& denial = acls.invalid_denials.emplace_back();
+        denial.type = static_cast<metadata::ResourceType>(resource.resource_type);
+        denial.is_prefix = resource.pattern_type != static_cast<int8_t>(acl::PatternType::literal);
+        denial.name = resource.resource_name;
+        denial.principal = principal;
+      }
     }
   }
-  if (find_mirror(*watch.context.image(), watch.name) == nullptr) co_return Errc::conflict;
-  co_return select_acls(watch, source.access().spec, std::move(acls));
+  co_return acls;
+}
+
+AccessHere access_here(const Watch& watch, const Spec& spec, const metadata::ClusterImage& image,
+                       const Mirror& mirror) {
+  AccessHere here{.copied = {mirror.acls.begin(), mirror.acls.end()}};
+  for (const auto& [name, topic] : image.topics()) {
+    const MirroredTopic* const entry = find_mirrored(image, topic->id);
+    const bool is_of_mirror = entry != nullptr && entry->mirror == mirror.name;
+    // The patterns cover the first two at the source as well, and the authorizer protects the third like its topic.
+    if (!is_of_mirror && (metadata::is_internal_topic(name) || name == metadata::kSchemasTopic)) continue;
+    if (acl::topic_of_saved(name)) continue;
+    const bool is_copy = is_of_mirror && entry->role() == metadata::MirrorRole::copy;
+    (is_copy ? here.copies : here.own_topics).insert(name);
+    if (is_of_mirror && !is_copy) here.promoted.insert(name);
+  }
+  for (const auto& each : watch.groups) {
+    if (spec.has_group(each.first)) here.groups.insert(each.first);
+  }
+  const size_t others =
+      (image.acls ? image.acls->all.size() : 0) - (mirror.acls.size() - revoked_acls(image, mirror).size());
+  here.room = std::min(here.room, metadata::kAclsMax - std::min(others, metadata::kAclsMax));
+  return here;
+}
+
+Task<Status> change(const Context& context, metadata::ChangeMirrors command) {
+  return context.change(std::move(command), [](const metadata::ClusterImage&) { return true; });
+}
+
+Task<Status> follow_acls(Watch& watch, Source& source) {
+  // The list comes first. An ACL that is deleted and created again between the two calls is then among the ACLs.
+  CO_TRY_ASSIGN(const std::vector<Response::MirrorStatus> mirrors, co_await mirrors_at_source(watch, source));
+  CO_TRY_ASSIGN(const SourceAcls acls, co_await read_acls(source));
+  const metadata::ImagePointer image = watch.context.image();
+  const Mirror* const mirror = find_mirror(*image, watch.name);
+  if (mirror == nullptr) co_return Errc::conflict;
+  const Spec& spec = source.access().spec;
+  AclChoice choice = choose_acls(spec, acls, access_here(watch, spec, *image, *mirror));
+  metadata::FollowAcls command{watch.name, std::move(choice.created), std::move(choice.kept), {}, !mirrors.empty()};
+  for (const Response::MirrorStatus& back : mirrors) {
+    for (const auto& one : back.revoked_acls) {
+      Result<Acl> acl =
+          Acl::from({one.resource_type, one.resource_name, one.pattern_type, spec.principal_here(one.principal),
+                     one.host, one.operation, static_cast<int8_t>(acl::Permission::allow)});
+      if (acl && acl->type != metadata::ResourceType::cluster) command.revoked.push_back(*std::move(acl));
+    }
+  }
+  Task<Status> changed = change(watch.context, {std::move(command)});
+  CO_TRY(co_await changed);
+  watch.narrowed_acls = std::move(choice.narrowed);
+  watch.note(kChoosingAcls, choice.problem.empty() ? ok() : Error{Errc::io, choice.problem});
+  co_return ok();
 }
 
 std::optional<metadata::QuotaEntity> entity_of(const Spec& spec,
@@ -86,15 +111,11 @@ std::optional<metadata::QuotaEntity> entity_of(const Spec& spec,
   return entry.entity.empty() ? std::nullopt : std::optional(entity);
 }
 
-Task<Result<std::map<metadata::QuotaEntity, metadata::QuotaLimits>>> read_quotas(Source& source) {
-  const protocol::DescribeClientQuotasRequest request;
-  CO_TRY_ASSIGN(const protocol::DescribeClientQuotasResponse response,
-                co_await source.call(Source::kAnyBroker, request));
-  CO_TRY(check_code(response.error_code, "reading the quotas", response.error_message));
-  std::map<metadata::QuotaEntity, metadata::QuotaLimits> quotas;
-  if (!response.entries) co_return quotas;
+Quotas quotas_in(const Spec& spec, const protocol::DescribeClientQuotasResponse& response) {
+  Quotas quotas;
+  if (!response.entries) return quotas;
   for (const auto& entry : *response.entries) {
-    const std::optional<metadata::QuotaEntity> entity = entity_of(source.access().spec, entry);
+    const std::optional<metadata::QuotaEntity> entity = entity_of(spec, entry);
     for (const auto& value : entry.values) {
       const std::optional<metadata::QuotaKey> key = metadata::quota_key_named(value.key);
       if (entity && key && key != metadata::QuotaKey::connection_creation_rate && std::isfinite(value.value) &&
@@ -102,34 +123,35 @@ Task<Result<std::map<metadata::QuotaEntity, metadata::QuotaLimits>>> read_quotas
         quotas[*entity][*key] = value.value;
     }
   }
-  co_return quotas;
+  return quotas;
+}
+
+Task<Status> follow_quotas(Watch& watch, Source& source) {
+  const protocol::DescribeClientQuotasRequest request;
+  CO_TRY_ASSIGN(const protocol::DescribeClientQuotasResponse response,
+                co_await source.call(Source::kAnyBroker, request));
+  CO_TRY(check_code(response.error_code, "reading the quotas", response.error_message));
+  metadata::FollowQuotas command{watch.name, quotas_in(source.access().spec, response)};
+  Task<Status> changed = change(watch.context, {std::move(command)});
+  co_return co_await changed;
 }
 
 }  // namespace
 
 Task<Status> follow_access(Watch& watch, Source& source) {
   const metadata::ImagePointer image = watch.context.image();
-  const std::vector<const MirroredTopic*> topics = topics_of(*image, watch.name);
-  const auto is_copy = [&](const MirroredTopic* entry) {
-    return entry->role() == metadata::MirrorRole::copy && image->find_topic(entry->id) != nullptr;
+  const auto has_partner = [&](const MirroredTopic* entry) {
+    return (entry->role() == metadata::MirrorRole::copy || entry->is_followed) &&
+           image->find_topic(entry->id) != nullptr;
   };
-  if (!watch.is_copied_by_source && std::none_of(topics.begin(), topics.end(), is_copy)) co_return ok();
-  metadata::FollowAccess command{watch.name, {}, {}};
-  Status result = ok();
-  if (source.access().spec.copies_acls) {
-    Result<std::vector<Acl>> acls = co_await read_acls(watch, source);
-    if (!acls) result = acls.error();
-    if (acls) command.acls = *std::move(acls);
-  }
-  if (source.access().spec.copies_quotas) {
-    auto quotas = co_await read_quotas(source);
-    if (!quotas) result = quotas.error();
-    if (quotas) command.quotas = *std::move(quotas);
-  }
-  if (!command.acls && !command.quotas) co_return result;
-  Task<Status> changed = watch.context.change({std::move(command)}, [](const metadata::ClusterImage&) { return true; });
-  CO_TRY(co_await changed);
-  co_return result;
+  const bool is_needed = watch.is_copied_by_source || std::ranges::any_of(topics_of(*image, watch.name), has_partner);
+  Status quotas = ok();
+  if (is_needed && source.access().spec.copies_quotas) quotas = co_await follow_quotas(watch, source);
+  watch.note(kCopyingQuotas, quotas);
+  if (is_needed && source.access().spec.copies_acls) co_return co_await follow_acls(watch, source);
+  watch.narrowed_acls.clear();
+  watch.note(kChoosingAcls, ok());
+  co_return ok();
 }
 
 }  // namespace millrace::mirror

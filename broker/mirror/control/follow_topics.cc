@@ -199,7 +199,7 @@ Task<Status> consider_mirrors_of_source(Watch& watch, Source& source, Plan& resu
   }
   std::erase_if(result.commands, [&](const FollowTopic& one) {
     if (!one.id.is_zero()) return false;
-    const bool has_saved_records = one.name.find(".diverged.") != std::string::npos;
+    const bool has_saved_records = acl::topic_of_saved(one.name).has_value();
     if (result.is_finished && !is_copy_there(one.name) && !has_saved_records)
       result.skipped[one.name] = "only the source has it, because the mirror was promoted before it found this topic";
     return result.is_finished || is_copy_there(one.name);

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "broker/base/printable.h"
+#include "broker/base/strings.h"
 #include "broker/metadata/image/recovery.h"
 
 namespace millrace::mirror {
@@ -103,6 +104,38 @@ Task<Status> Promotion::look_at_source(bool with_topics) {
   CO_TRY_ASSIGN(watch_.source_has_mirrors, co_await source_.has_mirrors());
   if (!with_topics) co_return ok();
   co_return co_await follow_topics(watch_, source_, view_, true);
+}
+
+// No group skips or repeats records silently: each has the source's offset, which exists here, or gets a warning.
+Task<Done> Promotion::name_misplaced_groups() {
+  std::vector<Uuid> ids;
+  for (const MirroredTopic* const entry : topics_) ids.push_back(entry->id);
+  const auto here = co_await within(*context_.loop, std::chrono::seconds(2), offsets_here(context_, ids));
+  std::ranges::sort(ids);
+  std::set<std::string> outside, ahead;
+  if (here && *here) {
+    for (const GroupHere& group : **here) {
+      for (const auto& [index, position] : group.positions) {
+        const PartitionReport* const report = survey_->find(group.topic, index);
+        if (report != nullptr && position.offset > report->log_end) outside.insert(printable(group.group));
+      }
+    }
+  } else {
+    add_bounded(response_.warnings, "The offsets of groups cannot be checked, because a coordinator is not ready.");
+  }
+  for (const auto& [name, group] : watch_.groups) {
+    for (const auto& [id, position] : group.positions) {
+      const bool is_copied = position.copied && position.copied->offset == position.at_source.offset;
+      if (request_.force && group.is_selected && !is_copied && std::ranges::binary_search(ids, id.first))
+        ahead.insert(printable(name));
+    }
+  }
+  const auto warn = [&](const std::string& words, const std::set<std::string>& groups) {
+    if (!groups.empty()) response_.warnings.push_back(message_of({Errc::io, words + join(groups, ", ") + "."}));
+  };
+  warn("These groups have offsets beyond the last record, and can skip new ones unless you reset them: ", outside);
+  warn("These groups lack their last offsets at the source, and may read records again: ", ahead);
+  co_return {};
 }
 
 Task<Status> Promotion::commit(std::vector<TopicStep> steps) {

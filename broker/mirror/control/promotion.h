@@ -49,6 +49,7 @@ class Promotion {
   Status select();
   Status refresh();
   Task<Status> look_at_source(bool with_topics);
+  Task<Done> name_misplaced_groups();
   Task<Status> commit(std::vector<TopicStep> steps);
   Task<Status> finish();
 
@@ -63,6 +64,7 @@ class Promotion {
   Task<Result<Ends>> read_ends(Bound bound);
   Task<Result<bool>> stands_still(const Ends& ends);
   Task<Status> copy_last_offsets();
+  Task<Status> copy_last_settings();
   Task<Status> reach_final_ends();
   Task<Done> take_back();
 

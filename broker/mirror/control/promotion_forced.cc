@@ -34,6 +34,7 @@ Task<Status> Promotion::force() {
   const bool is_reachable = asked && asked->has_value();
   ++watch_.final_group_copies;
   survey_ = co_await watch_.survey();
+  co_await name_misplaced_groups();
   CO_TRY(refresh());
   if (!is_reachable)
     response_.warnings.emplace_back("The source cannot be reached, so more may be missing than is known here.");
@@ -45,6 +46,8 @@ Task<Status> Promotion::force() {
     if (end > report->log_end)
       add_bounded(response_.warnings, "Partition " + name + " lacks offsets " + text_of(report->log_end) + " to " +
                                           text_of(end.previous()) + ".");
+    if (report->halt == Halt::lost_tombstone || entry.gaps_to(index) > Offset{0})
+      add_bounded(response_.warnings, "Partition " + name + " may have keys that the source has deleted.");
     if (report->open_producer != kNoProducerId)
       add_bounded(response_.warnings,
                   "The open transaction of " + name_of(watch_, report->open_producer) + " in " + name + " is aborted.");

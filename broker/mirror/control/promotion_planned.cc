@@ -32,6 +32,8 @@ Task<Status> Promotion::plan() {
   if (!seen)
     co_return Error{Errc::io, "The source cannot be asked, so only --force can promote: " + message_of(seen.error())};
   CO_TRY(select());
+  if (topics_of(*image_, watch_.name).empty() && !watch_.is_copied_by_source && !imports_schemas(mirror))
+    obstacle(kNoTopicSelected);
   if (is_blocked()) co_return ok();
   // The producers must not pause for a switch that is known to fail, or for the first import.
   if (topics_.empty() || watch_.schema_passes.ended == 0 || !watch_.schema_passes.outcome) {
@@ -72,6 +74,7 @@ std::string Promotion::why_behind(const PartitionId& id, const PartitionReport* 
     return report->problem;
   if (!is_at_source(id)) return "";  // it was added here while this cluster was the primary
   if (!report->is_checked) return "it has not been compared with the source yet";
+  if (find_mirrored(*image_, id.first)->gaps_to(id.second) > Offset{0}) return kKeysUnchecked;
   const Lag lag = lag_of(watch_, id, *report);
   if (ends == nullptr)
     return lag.ms <= kLagMaxMs || lag.offsets == 0 ? "" : "it lags by " + std::to_string(lag.ms / 1000) + " s";
@@ -202,6 +205,9 @@ Task<Status> Promotion::copy_last_offsets() {
     co_await context_.sleep(kPoll);
     if (context_.clock->now() >= end) co_return offsets_not_copied(copied.error());
   }
+  const auto is_left_out = [](const auto& each) { return !each.second.is_selected; };
+  if (!watch_.groups.empty() && std::ranges::all_of(watch_.groups, is_left_out))
+    add_bounded(response_.warnings, "The mirror selects none of the groups that read these topics.");
   for (auto& [name, group] : watch_.groups) {
     if (std::exchange(group.differs, false)) {
       add_bounded(response_.warnings,
@@ -210,8 +216,35 @@ Task<Status> Promotion::copy_last_offsets() {
     }
     const bool uses_one = std::any_of(group.positions.begin(), group.positions.end(),
                                       [&](const auto& each) { return ids.contains(each.first.first); });
+    const auto repeats = [&](const auto& each) {
+      return ids.contains(each.first.first) && each.second.has_finished_later;
+    };
+    if (std::ranges::any_of(group.positions, repeats)) {
+      add_bounded(response_.warnings, "Share group " + printable(name) +
+                                          " continues at its first unfinished records, and gets the later ones again.");
+    }
     if (uses_one && group.has_members)
       add_bounded(response_.warnings, "Group " + printable(name) + " still has members at the source.");
+  }
+  co_return ok();
+}
+
+Task<Status> Promotion::copy_last_settings() {
+  const Status access = co_await follow_access(watch_, source_);
+  const metadata::ImagePointer image = context_.image();
+  const Mirror* const mirror = find_mirror(*image, watch_.name);
+  if (mirror == nullptr) co_return Errc::conflict;
+  if (!access && !mirror->acls.empty()) {
+    co_return Error{Errc::io,
+                    "The ACLs cannot be copied, so a revoked permission could stay: " + message_of(access.error()) +
+                        ". To promote anyway, replace the mirror with one without --acls."};
+  }
+  const Status configs = co_await follow_group_configs(watch_, source_);
+  for (const Status& outcome : {access, configs}) {
+    if (!outcome) add_bounded(response_.warnings, message_of(outcome.error()));
+  }
+  for (const char* const task : {kChoosingAcls, kCopyingQuotas}) {
+    if (watch_.problems.contains(task)) add_bounded(response_.warnings, watch_.problems.at(task));
   }
   co_return ok();
 }
@@ -233,8 +266,8 @@ Task<Status> Promotion::reach_final_ends() {
   }
   CO_TRY(co_await bring_schemas(ends));
   CO_TRY(co_await copy_last_offsets());
-  const Status access = co_await follow_access(watch_, source_);
-  if (!access && access.error().code != Errc::conflict) response_.warnings.push_back(message_of(access.error()));
+  CO_TRY(co_await copy_last_settings());
+  co_await name_misplaced_groups();
   CO_TRY(co_await stands_still(ends));
   CO_TRY(co_await follow_topics(watch_, source_, view_, false));
   CO_TRY(select());

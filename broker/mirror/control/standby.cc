@@ -33,7 +33,7 @@ std::vector<Request::MirrorProperty> properties_for_source(const metadata::Clust
 
 bool is_due(const metadata::ClusterImage& image, const MirroredTopic& entry, Message message) {
   if (entry.message != message) return false;
-  return message != Message::follow || (!entry.ends.empty() && image.find_topic(entry.id) != nullptr);
+  return message != Message::follow || !entry.ends.empty() || image.find_topic(entry.id) == nullptr;
 }
 
 Task<Status> change_messages(Watch& watch, const MessageChange& change) {
@@ -133,7 +133,11 @@ Result<std::optional<TopicStep>> step_for(const metadata::ClusterImage& image, c
                      .stage = Stage::read_only,
                      .since_ms = is_own ? entry->since_ms : now_ms,
                      .told_at = told_at};
-  if (message == Message::follow) {
+  if (message == Message::follow && told.first_epoch == 0) {
+    // The new primary has deleted the topic. The copy keeps its records, and halts.
+    if (entry != nullptr && entry->promoted_ms > told.promoted_ms) return nothing;
+    next.stage = Stage::copying;
+  } else if (message == Message::follow) {
     // This cluster has been promoted since.
     if (LeaderEpoch{told.first_epoch} <= first_epoch_of(*topic)) return nothing;
     if (owes_message)
@@ -175,7 +179,8 @@ Task<Result<Response>> tell_source(Watch& watch, Source& source, Message message
     if (const SourceTopic* const seen = view == nullptr ? nullptr : view->find(entry->name, entry->source_id))
       one.ends.resize(seen->partitions.size());  // only their number counts; see check_read_only()
     if (message != Message::follow) continue;
-    one.first_epoch = first_epoch_of(*image->find_topic(entry->id)).value();
+    const metadata::TopicImage* const topic = image->find_topic(entry->id);
+    one.first_epoch = topic == nullptr ? 0 : first_epoch_of(*topic).value();
     one.promoted_ms = entry->promoted_ms;
     for (const Offset end : entry->ends) one.ends.push_back(end.value());
   }
@@ -192,16 +197,22 @@ Task<Result<Response>> tell_source(Watch& watch, Source& source, Message message
   co_return response;
 }
 
-Task<Result<std::map<std::string, std::string>>> states_at_source(Watch& watch, Source& source) {
-  std::map<std::string, std::string> states;
-  if (!watch.source_has_mirrors) co_return states;
+Task<Result<std::vector<Response::MirrorStatus>>> mirrors_at_source(Watch& watch, Source& source) {
+  if (!watch.source_has_mirrors) co_return std::vector<Response::MirrorStatus>();
   Request request;
   request.action = static_cast<int8_t>(protocol::MirrorAction::list);
-  CO_TRY_ASSIGN(const Response response, co_await source.call(Source::kAnyBroker, request));
+  CO_TRY_ASSIGN(Response response, co_await source.call(Source::kAnyBroker, request));
   const Status listed = check_code(response.error_code, "listing the source's mirrors", response.error_message);
   if (!listed && listed.error().code != Errc::permission_denied) co_return listed.error();
-  for (const Response::MirrorStatus& mirror : response.mirrors) {
-    if (mirror.source_cluster_id != watch.context.image()->cluster_id) continue;
+  const metadata::ImagePointer image = watch.context.image();
+  std::erase_if(response.mirrors, [&](const auto& one) { return one.source_cluster_id != image->cluster_id; });
+  co_return std::move(response.mirrors);
+}
+
+Task<Result<std::map<std::string, std::string>>> states_at_source(Watch& watch, Source& source) {
+  std::map<std::string, std::string> states;
+  CO_TRY_ASSIGN(const std::vector<Response::MirrorStatus> mirrors, co_await mirrors_at_source(watch, source));
+  for (const Response::MirrorStatus& mirror : mirrors) {
     for (const auto& topic : mirror.topics) {
       if (topic.state != protocol::mirror_state::kDeleted && topic.state != protocol::mirror_state::kSkipped)
         states[topic.name] = topic.state;
@@ -223,11 +234,9 @@ Task<Status> release_forgotten_topics(Watch& watch, Source& source) {
 
 Task<Status> settle_with_source(Watch& watch, Source& source) {
   const Timestamp now_ms = watch.context.clock->wall_ms();
-  const metadata::ImagePointer image = watch.context.image();
   const MessageChange expiry = [&](const MirroredTopic& entry) {
     const bool has_expired = entry.message == Message::refuse_writes && now_ms >= entry.switch_until_ms;
-    const bool is_deleted = entry.message == Message::follow && image->find_topic(entry.id) == nullptr;
-    return has_expired || is_deleted ? std::optional(with_message(entry, Message::accept_writes)) : std::nullopt;
+    return has_expired ? std::optional(with_message(entry, Message::accept_writes)) : std::nullopt;
   };
   CO_TRY(co_await change_messages(watch, expiry));
   if (!watch.source_has_mirrors) {
@@ -270,7 +279,7 @@ Task<Result<std::string>> take_hand_over(const Context& context, const Request& 
     return std::any_of(steps.begin(), steps.end(),
                        [stage](const TopicStep& step) { return step.next && step.next->stage == stage; });
   };
-  const bool follows = has_stage(Stage::saving);
+  const bool follows = has_stage(Stage::saving) || has_stage(Stage::copying);
   std::string name;
   if (const Mirror* const known = find_mirror_back(*image, request)) {
     name = known->name;

@@ -96,6 +96,10 @@ TopicStatus topic_status(const Watch& watch, const metadata::ClusterImage& image
     status.notes.push_back(note->second);
   if (const auto found = watch.left_out.find(entry.name); found != watch.left_out.end())
     status.left_out = found->second;
+  if (watch.narrowed_acls.contains(entry.name)) {
+    status.left_out.emplace_back(
+        "ACLs with a wildcard or prefix that covers other topics of this cluster: they are copied only for this topic");
+  }
   if (const auto found = watch.topic_problems.find(entry.id); found != watch.topic_problems.end())
     status.problem = found->second;
   if (entry.stage == Stage::promoted) add_promotion(watch, entry, status);
@@ -207,6 +211,10 @@ Response::MirrorStatus status_of(const Watch& watch, const metadata::ClusterImag
   if (watch.source_failure) status.problems.push_back(message_of(*watch.source_failure));
   status.lacks_settings = watch.source_failure && watch.lacks_settings;
   for (const auto& each : watch.problems) status.problems.push_back(each.second);
+  for (const metadata::Acl& acl : revoked_acls(image, mirror)) {
+    status.revoked_acls.push_back({static_cast<int8_t>(acl.type), acl.name, static_cast<int8_t>(acl.pattern()),
+                                   acl.principal, acl.host, static_cast<int8_t>(acl.operation)});
+  }
   bool is_left_read_only = false;
   for (const MirroredTopic* const entry : topics_of(image, watch.name)) {
     constexpr int64_t kSwitchMaxMs = 60'000;

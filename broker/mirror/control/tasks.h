@@ -14,10 +14,30 @@ Task<Status> follow_topics(Watch& watch, Source& source, const SourceView& view,
 // follow_groups.cc: reads the offsets of groups, and commits those whose records are here. The topics in `final` are
 // about to be promoted, so it fails unless all their offsets are settled and committed.
 Task<Status> follow_groups(Watch& watch, Source& source, const SourceView& view, const std::set<Uuid>& final);
-// Asks for the clients of active groups and the names of transactional producers, as far as the source tells them.
+// Returns the commit that this cluster can have while its copy ends at `limit`; nothing if it keeps the last one.
+std::optional<SourceGroup::Commit> choose_commit(SourceGroup::Position& position, Offset limit);
+// The brokers that lead partitions of __consumer_offsets, with the numbers of those. Error: would_block.
+Result<std::map<BrokerId, uint32_t>> coordinators_of(const metadata::ClusterImage& image);
+// Returns the offsets that groups have in the topics, from all coordinators of this cluster.
+Task<Result<std::vector<GroupHere>>> offsets_here(const Context& context, std::vector<Uuid> topics);
+
+// source_groups.cc: asks for the clients of active groups and the names of transactional producers, as far as the
+// source tells them.
 Task<Done> name_applications(Watch& watch, Source& source, const SourceView& view);
 
-// follow_access.cc: ACLs and quotas.
+// follow_group_configs.cc: its error names a group whose configuration is not copied.
+Task<Status> follow_group_configs(Watch& watch, Source& source);
+// The keys that the source sets follow it. Once some topics are promoted, only its changes since `seen` do.
+std::vector<metadata::ConfigChange> group_config_changes(const ConfigValues& here, const ConfigValues& seen,
+                                                         const ConfigValues& source, bool is_partly_promoted);
+
+// follow_gaps.cc: lets the leaders skip compacted offsets, and notes when they have checked the keys.
+Task<Status> follow_gaps(Watch& watch);
+MirroredTopic with_gaps(MirroredTopic entry, const std::map<PartitionIndex, GapReport>& reports);
+inline constexpr const char* kKeysUnchecked =
+    "the source has compacted records before they were copied, and the search for deleted keys has not finished";
+
+// follow_access.cc: ACLs and quotas. It fails if a revocation may be missing, and notes other faults in the watch.
 Task<Status> follow_access(Watch& watch, Source& source);
 
 // follow_schemas.cc: imports schemas whenever the mirror asks for it. The task does not end.
@@ -30,6 +50,8 @@ void fit_to_registry(const Context& context, std::string_view topic, ConfigValue
                      std::vector<std::string>& left_out);
 
 // promotion.cc
+inline constexpr const char* kNoTopicSelected =
+    "The mirror selects none of the topics that the source has and lets it describe.";
 Task<Result<Response>> promote(Watch& watch, Request request);
 // Removes all topics from the mirror, so that they become ordinary topics. It does not contact the source.
 Task<Status> release_topics(Watch& watch);
@@ -42,6 +64,7 @@ Task<Result<Response>> tell_source(Watch& watch, Source& source, MirroredTopic::
                                    const SourceView* view = nullptr);
 // The same for all messages but refuse_writes, which it takes back once it has expired.
 Task<Status> settle_with_source(Watch& watch, Source& source);
+Task<Result<std::vector<Response::MirrorStatus>>> mirrors_at_source(Watch& watch, Source& source);  // of this cluster
 // The states of the topics in the source's mirrors of this cluster, by name, without deleted and skipped ones.
 Task<Result<std::map<std::string, std::string>>> states_at_source(Watch& watch, Source& source);
 // Takes back a refuse_writes that has reached the source only after its accept_writes.

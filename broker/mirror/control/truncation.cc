@@ -48,11 +48,8 @@ Task<Result<bool>> save_partition(const Context& context, const metadata::Cluste
 // Otherwise the groups would skip the source's records at these offsets.
 Task<Status> rewind_to_cuts(const Context& context, const metadata::ClusterImage& image, const Cuts& cuts,
                             MirroredTopic& entry) {
-  const metadata::TopicImage* const offsets = image.find_topic(metadata::kOffsetsTopic);
-  if (offsets == nullptr || cuts.empty()) co_return ok();
-  std::map<BrokerId, uint32_t> coordinators;
-  for (const metadata::PartitionImage& partition : offsets->partitions) ++coordinators[partition.leader];
-  if (coordinators.contains(kNoBroker)) co_return Error{Errc::would_block, "some groups have no coordinator"};
+  if (cuts.empty()) co_return ok();
+  CO_TRY_ASSIGN(const auto coordinators, coordinators_of(image));
   std::set<std::string> refusing;
   for (const auto& each : coordinators) {
     const RewindRequest request{entry.id, cuts, each.second};

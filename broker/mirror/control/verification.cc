@@ -3,7 +3,6 @@
 
 #include "broker/mirror/control/tasks.h"
 #include "broker/mirror/source/batches.h"
-#include "broker/protocol/messages/fetch.h"
 
 namespace millrace::mirror {
 namespace {
@@ -58,7 +57,12 @@ class Verification {
                       co_await compare_next(*entry, topic->partitions[index()].leader, at_source->partitions[index()]));
         if (!is_done) continue;
         const PartitionReport* const report = watch_.last_survey->find(entry->id, cursor_.partition);
-        if (report != nullptr && report->halt != Halt::none)
+        if (report != nullptr && report->halt == Halt::lost_tombstone)
+          differ(report->problem);
+        else if (entry->gaps_to(cursor_.partition) > Offset{0})
+          response_.warnings.push_back("Partition " + name_of(entry->name, cursor_.partition) + ": " + kKeysUnchecked +
+                                       ".");
+        else if (report != nullptr && report->halt != Halt::none)
           response_.warnings.push_back("Topic " + entry->name +
                                        " has halted, and was compared only as far as it is copied.");
         cursor_ = {entry->name, cursor_.partition.next()};
@@ -85,31 +89,18 @@ class Verification {
   }
 
   // Fails with would_block after it has waited for a quota.
-  Task<Result<protocol::FetchResponse::PartitionData>> fetch(const SourceTopic::Partition& partition) {
+  Task<Result<Fetched>> fetch(const SourceTopic::Partition& partition) {
     constexpr int32_t kRefusalsMax = 100;
-    const int32_t bytes = cursor_.has_met_quota ? 128 << 10 : 2 << 20;
-    constexpr int16_t kByName = 12;
-    protocol::FetchRequest request;
-    request.max_wait_ms = 500;
-    request.min_bytes = 1;
-    request.max_bytes = bytes;
-    request.topics.emplace_back().topic = cursor_.topic;
-    auto& asked = request.topics.back().partitions.emplace_back();
-    asked.partition = cursor_.partition.value();
-    asked.current_leader_epoch = partition.epoch.value();
-    asked.fetch_offset = cursor_.from.value();
-    asked.partition_max_bytes = bytes;
-    CO_TRY_ASSIGN(const protocol::FetchResponse response, co_await source_.call(partition.leader, request, kByName));
-    if (response.responses.empty() || response.responses.front().partitions.empty()) {
-      if (cursor_.refusals >= kRefusalsMax)
-        co_return Error{Errc::timed_out, "a quota of the source prevents the verification"};
-      cursor_.has_met_quota = true;
-      ++cursor_.refusals;
-      co_await watch_.context.sleep(std::chrono::milliseconds(std::clamp(response.throttle_time_ms, 100, 4'000)));
-      co_return Errc::would_block;
-    }
-    cursor_.refusals = 0;
-    co_return response.responses.front().partitions.front();
+    const SourcePartition asked{cursor_.topic, cursor_.partition, partition.epoch};
+    CO_TRY_ASSIGN(Fetched fetched, co_await source_.fetch(partition.leader, asked, cursor_.from,
+                                                          cursor_.has_met_quota ? 128 << 10 : 2 << 20));
+    cursor_.refusals = fetched.throttle == Duration::zero() ? 0 : cursor_.refusals + 1;
+    if (cursor_.refusals == 0) co_return fetched;
+    if (cursor_.refusals > kRefusalsMax)
+      co_return Error{Errc::timed_out, "a quota of the source prevents the verification"};
+    cursor_.has_met_quota = true;
+    co_await watch_.context.sleep(fetched.throttle);
+    co_return Errc::would_block;
   }
 
   // Returns whether the partition is done. It reports only the first difference in each.
@@ -125,10 +116,10 @@ class Verification {
       cursor_.from = own.log_start;
       co_return false;
     }
-    const Result<protocol::FetchResponse::PartitionData> fetched = co_await fetch(partition);
+    const Result<Fetched> fetched = co_await fetch(partition);
     if (!fetched && fetched.error().code == Errc::would_block) co_return false;
-    CO_TRY_ASSIGN(const protocol::FetchResponse::PartitionData data, fetched);
-    if (code_of(data.error_code) == protocol::ErrorCode::offset_out_of_range) {
+    CO_TRY_ASSIGN(const Fetched data, fetched);
+    if (data.error == protocol::ErrorCode::offset_out_of_range) {
       const std::vector<SourcePartition> asked{{cursor_.topic, cursor_.partition, partition.epoch}};
       CO_TRY_ASSIGN(const std::vector<Offset> start, co_await source_.offsets(partition.leader, asked, Bound::start));
       if (start.front() == kNoOffset) co_return Error{Errc::timed_out, "the source does not tell its offsets"};
@@ -136,18 +127,17 @@ class Verification {
       cursor_.from = start.front();
       co_return false;
     }
-    CO_TRY(check_code(data.error_code, "reading " + name_of(cursor_.topic, cursor_.partition) + " at the source"));
+    CO_TRY(check_code(protocol::wire(data.error),
+                      "reading " + name_of(cursor_.topic, cursor_.partition) + " at the source"));
     co_return compare(own, data);
   }
 
-  bool compare(const ReadResponse& own, const protocol::FetchResponse::PartitionData& data) {
-    if (Offset{data.high_watermark} <= cursor_.from)
-      return differ("the source ends at offset " + std::to_string(data.high_watermark));
+  bool compare(const ReadResponse& own, const Fetched& data) {
+    if (data.high_watermark <= cursor_.from) return differ("the source ends at offset " + text_of(data.high_watermark));
     Side here{{}, cursor_.from}, there{{}, cursor_.from};
     for (size_t at = 0; at + protocol::kBatchHeaderBytes <= own.batches.size(); at += protocol::kBatchHeaderBytes)
       here.add(BatchHeader::decode(as_bytes(own.batches).data() + at));
-    const Result<Bytes> batches = whole_batches(data.records.is_bytes() ? data.records.bytes() : Bytes(),
-                                                Offset{data.high_watermark}, kNoLeaderEpoch);
+    const Result<Bytes> batches = whole_batches(data.records, data.high_watermark, kNoLeaderEpoch);
     if (!batches) return differ(message_of(batches.error()));
     for (size_t at = 0; at < batches->size();) {
       const BatchHeader header = BatchHeader::decode(batches->data() + at);
@@ -156,7 +146,7 @@ class Verification {
       there.add(header);
       at += header.total_bytes();
     }
-    if (batches->empty() && own.is_compacted) there.end = Offset{data.high_watermark};
+    if (batches->empty() && own.is_compacted) there.end = data.high_watermark;
     const Offset end = std::min({here.end, there.end, cursor_.end});
     if (end <= cursor_.from) {
       constexpr int kEmptyAnswersMax = 4;  // the source may be reading its bucket

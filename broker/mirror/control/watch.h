@@ -23,7 +23,7 @@ struct Survey {
 };
 using SurveyPointer = std::shared_ptr<const Survey>;
 
-// A consumer group of the source that has offsets in the mirror's topics.
+// A consumer group or share group of the source that has offsets in the mirror's topics.
 struct SourceGroup {
   struct Commit {
     Offset offset;
@@ -33,10 +33,14 @@ struct SourceGroup {
   };
   struct Position {
     Commit at_source;
-    std::optional<Commit> held{};    // an earlier commit that waits for its records; a busy group is always ahead
-    std::optional<Commit> copied{};  // the last one that the coordinator here has seen
+    std::optional<Commit> held{};     // an earlier commit that waits for its records; a busy group is always ahead
+    std::optional<Commit> copied{};   // the last one that the coordinator here has seen
+    int64_t lag = -1;                 // of a share group: its unfinished records
+    bool has_finished_later = false;  // in the last copy before a promotion: records after the first unfinished one
   };
   std::map<PartitionId, Position> positions;
+  bool is_share = false;
+  bool is_selected = false;
   bool has_members = false;
   bool differs = false;  // in the last copy before a promotion; see CommitOutcome
   std::optional<TimePoint> changed_at;
@@ -84,6 +88,7 @@ struct Watch {
   std::map<std::string, std::string> skipped;  // topics, with the reasons
   std::map<Uuid, std::string> topic_problems;
   std::map<std::string, std::vector<std::string>> left_out;  // settings, by topic
+  std::set<std::string, std::less<>> narrowed_acls;          // see AclChoice::narrowed
   std::map<Uuid, std::vector<Offset>> source_ends;
   std::map<ProducerId, std::string> transactional_ids;
 
@@ -94,12 +99,17 @@ struct Watch {
   std::optional<TimePoint> unreported_since;
 
   std::map<std::string, SourceGroup> groups;
+  std::map<std::string, ConfigValues> group_configs;  // as they were last copied
+  bool looks_for_deleted_groups = true;
   uint64_t final_group_copies = 0;
   bool is_promoting = false;
   SchemaPasses schema_passes;
 };
 
-inline constexpr const char* kCopyingOffsets = "copying offsets";  // a task in Watch::problems
+// Tasks in Watch::problems.
+inline constexpr const char* kCopyingOffsets = "copying offsets";
+inline constexpr const char* kChoosingAcls = "choosing ACLs";
+inline constexpr const char* kCopyingQuotas = "copying quotas";
 
 // How long a promoted topic is watched for producers and consumers that are still at the source.
 inline constexpr int64_t kWatchedAfterPromotionMs = 86'400'000;

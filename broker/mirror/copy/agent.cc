@@ -2,16 +2,12 @@
 
 #include <algorithm>
 
+#include "broker/mirror/copy/copy_reader.h"
 #include "broker/mirror/copy/group_offsets.h"
 #include "broker/replication/manager/partition_manager.h"
-#include "broker/replication/tiered_log.h"
-#include "broker/storage/batch/intact_batches.h"
-#include "broker/tiering/remote_reader.h"
 
 namespace millrace::mirror {
 namespace {
-
-constexpr size_t kReadBytesMax = 2 << 20;
 
 ProducerId oldest_open_producer(const replication::Partition& partition) {
   std::pair oldest(Offset{INT64_MAX}, kNoProducerId);
@@ -19,23 +15,6 @@ ProducerId oldest_open_producer(const replication::Partition& partition) {
     if (one.transaction_start != kNoOffset) oldest = std::min(oldest, {one.transaction_start, one.id});
   }
   return oldest.second;
-}
-
-Result<std::string> headers_of(const Bytes& batches) {
-  std::string headers;
-  for (size_t at = 0; at < batches.size();) {
-    const BytesView rest = batches.view().subspan(at);
-    const auto header = rest.size() < protocol::kBatchHeaderBytes ? protocol::BatchHeader()
-                                                                  : protocol::BatchHeader::decode(rest.data());
-    const storage::IntactBatches intact =
-        storage::find_intact(rest.first(std::min(rest.size(), header.total_bytes())), header.base_offset);
-    if (intact.bytes == 0)
-      return Error{Errc::corrupt,
-                   "the copy is damaged at offset " + text_of(header.base_offset) + ": " + intact.reason};
-    headers += as_text(rest.first(protocol::kBatchHeaderBytes));
-    at += intact.bytes;
-  }
-  return headers;
 }
 
 }  // namespace
@@ -99,41 +78,6 @@ SurveyResponse Agent::survey(const SurveyRequest& request) {
   return response;
 }
 
-Task<Result<ReadResponse>> Agent::read(ReadRequest request) const {
-  constexpr int kDownloadPollsMax = 150;
-  const std::shared_ptr<replication::Partition> partition = context_.partitions->find(request.topic, request.partition);
-  if (partition == nullptr) co_return Errc::not_leader;
-  const replication::MirroredLog log(*partition);
-  for (int polls = 0; polls < kDownloadPollsMax; ++polls) {
-    CO_TRY_ASSIGN(const replication::CopyState state, log.state());
-    const replication::PartitionOffsets& offsets = state.offsets;
-    const metadata::RemoteLogPointer remote = partition->tier().remote_log();
-    ReadResponse response{.batches = {},
-                          .log_start = offsets.log_start,
-                          .high_watermark = offsets.high_watermark,
-                          .cleaned_to = std::max(offsets.cleaned_to, remote ? remote->cleaned_to : Offset{0}),
-                          .is_compacted = state.is_compacted};
-    if (request.from < offsets.log_start || request.from >= offsets.high_watermark) co_return response;
-    Result<Bytes> batches = Errc::would_block;
-    if (request.from >= offsets.local_start) {
-      batches = log.read(state.leader_epoch, request.from, kReadBytesMax);
-    } else if (remote && context_.remote_reader != nullptr && remote->start <= request.from &&
-               request.from < remote->end()) {
-      const storage::ReadLimits limits{.below = offsets.local_start, .bytes_max = kReadBytesMax, .at_least_one = true};
-      const Result<tiering::RemoteRead> found = context_.remote_reader->read(*remote, request.from, limits);
-      batches = found ? storage::load(found->read) : found.error();
-    }
-    if (batches) {
-      CO_TRY_ASSIGN(std::string headers, headers_of(*batches));
-      response.batches = request.only_headers ? std::move(headers) : std::string(batches->text());
-      co_return response;
-    }
-    if (batches.error().code != Errc::would_block) co_return batches.error();
-    co_await context_.sleep(std::chrono::milliseconds(20));
-  }
-  co_return Error{Errc::timed_out, "the bucket is slow"};
-}
-
 Result<Offset> Agent::save(const SaveRequest& request) const {
   const metadata::ImagePointer image = context_.image();
   const MirroredTopic* const entry = find_mirrored(*image, request.topic);
@@ -170,7 +114,7 @@ Task<Result<Bytes>> Agent::take_step(Step step, Bytes body) {
   }
   if (step == Step::read) {
     CO_TRY_ASSIGN(const ReadRequest request, decode_value<ReadRequest>(body.view()));
-    CO_TRY_ASSIGN(const ReadResponse response, co_await read(request));
+    CO_TRY_ASSIGN(const ReadResponse response, co_await read_copy(context_, request));
     co_return encode_value(response);
   }
   if (step == Step::save) {
@@ -178,10 +122,24 @@ Task<Result<Bytes>> Agent::take_step(Step step, Bytes body) {
     CO_TRY_ASSIGN(const Offset end, save(request));
     co_return encode_value(end);
   }
-  if (step == Step::commit) {
+  if (step == Step::gaps) {
+    CO_TRY_ASSIGN(const std::string mirror, decode_value<std::string>(body.view()));
+    const auto copier = copiers_.find(mirror);
+    co_return encode_value(copier == copiers_.end() ? GapReports() : copier->second.gaps());
+  }
+  if (step == Step::list_offsets) {
+    CO_TRY_ASSIGN(const ListRequest request, decode_value<ListRequest>(body.view()));
+    CO_TRY_ASSIGN(const std::vector<GroupHere> groups, co_await list_offsets(context_, request));
+    co_return encode_value(groups);
+  }
+  if (step == Step::commit || step == Step::commit_shares || step == Step::forget || step == Step::forget_shares) {
+    const auto change = step == Step::commit          ? commit_copy
+                        : step == Step::commit_shares ? commit_share_copy
+                        : step == Step::forget        ? forget_copy
+                                                      : forget_share_copy;
     CO_TRY_ASSIGN(std::vector<GroupCopy> groups, decode_value<std::vector<GroupCopy>>(body.view()));
     std::list<Task<CommitOutcome>> commits;
-    for (GroupCopy& group : groups) commits.push_back(commit_copy(context_, std::move(group)));
+    for (GroupCopy& group : groups) commits.push_back(change(context_, std::move(group)));
     std::vector<CommitOutcome> outcomes;
     for (Task<CommitOutcome>& one : commits) {
       const CommitOutcome outcome = co_await one;

@@ -20,7 +20,6 @@ class Agent {
  private:
   SurveyResponse survey(const SurveyRequest& request);
   bool truncate(replication::MirroredLog& log, LeaderEpoch epoch, bool by_epoch) const;
-  Task<Result<ReadResponse>> read(ReadRequest request) const;
   Result<Offset> save(const SaveRequest& request) const;
 
   const Context& context_;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "broker/metadata/image/features.h"
+#include "broker/mirror/copy/key_check.h"
 #include "broker/replication/manager/partition_manager.h"
 
 namespace millrace::mirror {
@@ -39,6 +41,8 @@ void Copier::apply(const metadata::ClusterImage& image) {
                           (epoch != epochs_before.end() && epoch->second == epochs_[id]));
       if (stays) copies_.insert(before.extract(known));
       if (!stays) copies_[id] = std::make_shared<PartitionCopy>(context_, std::move(partition), *entry);
+      const bool checks_keys = version_level(image) >= metadata::kCheckedCopiesLevel;
+      copies_[id]->set_gaps_to(checks_keys ? std::optional(entry->gaps_to(id.second)) : std::nullopt);
     }
   }
   for (const auto& each : before) each.second->stop();
@@ -74,12 +78,38 @@ Task<Done> Copier::run() {
       const Status done = co_await locate(due);
       for (size_t i = 0; !done && i < due.size(); ++i) due[i]->fail(done.error());
     }
+    if (!is_paused_ && access_ && key_checks_.running() == 0) key_checks_.add(check_all_keys());
     co_await context_.sleep(std::chrono::milliseconds(100));
   }
   fetchers_.clear();
   source_.use(nullptr);
   throughput_ = {};
   co_return {};
+}
+
+Task<Done> Copier::check_all_keys() {
+  std::vector<std::shared_ptr<PartitionCopy>> due;
+  for (const auto& each : copies_) {
+    if (each.second->needs_key_check()) due.push_back(each.second);
+  }
+  if (due.empty()) co_return {};
+  Source source(context_);
+  source.use(access_);
+  for (const std::shared_ptr<PartitionCopy>& copy : due) {
+    if (is_paused_ || !copy->needs_key_check()) continue;
+    const Offset gaps_to = copy->gaps_to();
+    const Result<std::optional<Offset>> lost = co_await check_keys(context_, source, pace_, copy);
+    copy->take_key_check(gaps_to, lost);
+  }
+  co_return {};
+}
+
+GapReports Copier::gaps() const {
+  GapReports reports;
+  for (const auto& [id, copy] : copies_) {
+    if (const std::optional<GapReport> report = copy->gap_report()) reports[id.first][id.second] = *report;
+  }
+  return reports;
 }
 
 Task<Status> Copier::locate(const std::vector<std::shared_ptr<PartitionCopy>>& due) {

@@ -17,11 +17,13 @@ class Copier {
   void set_share(int64_t bytes_per_second) { share_ = bytes_per_second; }  // see SurveyRequest
 
   void report(const PartitionId& id, PartitionReport& into);
+  GapReports gaps() const;
   Throughput throughput() const { return throughput_; }
   uint64_t bytes() const { return pace_.bytes; }
 
  private:
   Task<Done> run();
+  Task<Done> check_all_keys();
   Task<Status> locate(const std::vector<std::shared_ptr<PartitionCopy>>& due);
   Fetcher& fetcher_for(const SourceView& view, BrokerId leader, bool has_no_gaps);
   void measure();
@@ -40,6 +42,7 @@ class Copier {
   AccessPointer access_;
   Source source_;
   std::list<Fetcher> fetchers_;
+  io::TaskSet key_checks_;
   io::TaskSet running_;
 };
 

@@ -14,6 +14,7 @@ using std::chrono::milliseconds;
 // Of all fetchers of a mirror. A source keeps a response in memory if its records come from tiered storage.
 constexpr size_t kResponsesBytesMax = 192 << 20;
 constexpr Duration kFetchWait = milliseconds(500);
+constexpr Duration kStarvedPause = std::chrono::seconds(30);  // before larger responses are tried again
 constexpr int16_t kFetchByName = 12;
 
 int32_t in_ms(Duration time) { return static_cast<int32_t>(time / milliseconds(1)); }
@@ -24,6 +25,12 @@ Duration linger_for(size_t partitions) {
 }
 
 }  // namespace
+
+void Pace::charge(size_t received, TimePoint now) {
+  if (bytes_per_second == 0) return;
+  const auto owed = microseconds(static_cast<int64_t>(received) * 1'000'000 / bytes_per_second);
+  next_at = std::max(next_at, now - milliseconds(250)) + owed;
+}
 
 Fetcher::Fetcher(const Context& context, Pace& pace, std::string mirror, BrokerId broker, io::Endpoint address,
                  AccessPointer access, bool has_no_gaps)
@@ -161,7 +168,8 @@ Task<Status> Fetcher::check(const Round& round) {
 }
 
 size_t Fetcher::response_bytes() const {
-  const size_t bytes = std::min(wanted_bytes_, std::max(kResponsesBytesMax / pace_.fetchers, kResponseBytesMin));
+  const size_t bytes =
+      std::min({wanted_bytes_, bytes_max_, std::max(kResponsesBytesMax / pace_.fetchers, kResponseBytesMin)});
   if (pace_.bytes_per_second == 0) return bytes;
   const size_t of_a_quarter_second = static_cast<size_t>(pace_.bytes_per_second) / 4 / pace_.fetchers;
   return std::clamp<size_t>(of_a_quarter_second, 1, bytes);
@@ -208,12 +216,18 @@ Task<Result<size_t>> Fetcher::fetch(const Round& round, Duration wait) {
   answered_at_ = context_.clock->now();
   CO_TRY_ASSIGN(const size_t received, co_await take_response(round, stream, response.throttle_time_ms != 0));
   const TimePoint now = context_.clock->now();
-  adapt(asked, received, answered_at_ - sent_at, now - answered_at_);
-  answered_at_ = now;
-  if (pace_.bytes_per_second != 0) {
-    const auto owed = microseconds(static_cast<int64_t>(received) * 1'000'000 / pace_.bytes_per_second);
-    pace_.next_at = std::max(pace_.next_at, now - milliseconds(250)) + owed;
+  if (std::exchange(was_starved_, false)) {
+    bytes_max_ = std::max(asked / 2, kResponseBytesMin);
+    starved_at_ = now;
+  } else {
+    adapt(asked, received, answered_at_ - sent_at, now - answered_at_);
   }
+  if (now - starved_at_ > kStarvedPause && bytes_max_ < kResponseBytesMax) {
+    bytes_max_ *= 2;
+    starved_at_ = now;
+  }
+  answered_at_ = now;
+  pace_.charge(received, now);
   co_return received;
 }
 

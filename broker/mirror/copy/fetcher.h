@@ -18,6 +18,8 @@ struct Pace {
   size_t fetchers = 0;
   Duration round_trip{};   // to any broker of the source
   size_t large_bytes = 0;  // of the batches that are being received and are larger than a part of a response
+
+  void charge(size_t received, TimePoint now);  // delays the next request
 };
 
 // One connection to a broker of the source, which fetches some of the partitions that it leads. It ends when it has
@@ -75,6 +77,10 @@ class Fetcher {
   std::vector<Member> members_;  // those that were served longest ago come first
   uint64_t round_ = 0;
   size_t wanted_bytes_ = kResponseBytesFirst;
+  // Kafka reads a whole response from its tiered storage, and answers without records if that takes too long.
+  size_t bytes_max_ = kResponseBytesMax;
+  bool was_starved_ = false;  // in this response
+  TimePoint starved_at_{};
   size_t large_bytes_ = 0;  // this fetcher's share of Pace::large_bytes
   bool has_topic_ids_ = true;
   TimePoint answered_at_{};

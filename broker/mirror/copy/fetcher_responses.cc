@@ -31,6 +31,8 @@ Task<Result<size_t>> Fetcher::take_response(const Round& round, FetchStream& str
     const Member& member = round.fetched[asked.mapped()];
     const bool is_first = asked.mapped() == caught_up;
     const bool is_behind = data.error_code != 0 || member.copy->fetch_offset() < Offset{data.high_watermark};
+    if (bytes == 0 && is_first && is_behind && data.error_code == 0 && !is_throttled && !has_no_gaps_)
+      was_starved_ = true;
     if (bytes != 0 || (is_first && is_behind)) {
       served.insert(member.copy.get());
     } else if (is_first) {

@@ -13,6 +13,7 @@ using protocol::ErrorCode;
 constexpr Duration kRoutinePause = std::chrono::milliseconds(100);
 constexpr Duration kFailurePause = std::chrono::seconds(1);  // Amazon MSK limits the rate of logins
 constexpr Duration kHaltPause = std::chrono::seconds(3);
+constexpr Duration kStalledAfter = std::chrono::minutes(1);
 constexpr int64_t kProducerRememberedMs = 60'000;
 
 }  // namespace
@@ -192,6 +193,43 @@ void PartitionCopy::note_producer(const protocol::BatchHeader& header) {
     producers_[header.producer_id] = contact_ms_;
 }
 
+bool PartitionCopy::is_compacted() const {
+  const Result<State> state = log_.state();
+  return state && state->is_compacted;
+}
+
+std::optional<GapReport> PartitionCopy::gap_report() const {
+  Offset wanted = gaps_to();
+  if (needed_gaps_to_ > std::max(wanted, end_)) {
+    wanted = needed_gaps_to_;
+  } else if (wanted == keys_checked_to_) {
+    wanted = Offset{0};
+  } else if (is_checked_ && source_end_ <= end_) {
+    wanted = std::min(wanted, end_);  // The source may have lost its last records.
+  }
+  return wanted == gaps_to() ? std::nullopt : std::optional(GapReport{epoch_, gaps_to(), wanted});
+}
+
+// Once the copy has all records below gaps_to(), it can pass no other gap without a new value.
+bool PartitionCopy::needs_key_check() const {
+  if (gaps_to() <= keys_checked_to_ || lost_key_at_ || !is_checked_ || context_.clock->now() < check_keys_at_)
+    return false;
+  const Result<State> state = log_.state();
+  return state && state->offsets.high_watermark >= gaps_to();
+}
+
+void PartitionCopy::take_key_check(Offset gaps_to, const Result<std::optional<Offset>>& lost) {
+  const bool is_routine = lost || lost.error().code == Errc::conflict || lost.error().code == Errc::not_leader;
+  key_problem_ = is_routine ? "" : "its keys cannot be compared with the source: " + message_of(lost.error());
+  check_keys_at_ = context_.clock->now() + (is_routine ? kFailurePause : 10 * kFailurePause);
+  if (lost && !*lost) keys_checked_to_ = gaps_to;
+  // The records of a copy that has diverged are missing at the source, too.
+  if (!lost || !*lost || !is_checked_) return;
+  lost_key_at_ = *lost;
+  kLog.error("the copy of a partition has a key that the source has deleted",
+             {{"topic", source_.topic}, {"partition", source_.index}, {"offset", **lost}});
+}
+
 void PartitionCopy::report(PartitionReport& into) {
   const Timestamp now = context_.clock->wall_ms();
   std::erase_if(producers_, [now](const auto& each) { return now - each.second > kProducerRememberedMs; });
@@ -203,6 +241,17 @@ void PartitionCopy::report(PartitionReport& into) {
   into.halt = halt_;
   into.diverged_at = diverged_at_;
   into.problem = problem_;
+  if (halt_ == Halt::none && lost_key_at_) {
+    into.halt = Halt::lost_tombstone;
+    into.problem = "the source has deleted the key of the record at offset " + text_of(*lost_key_at_) +
+                   ", and removed its tombstone before that was copied. `millrace mirror resume --truncate` copies the "
+                   "partition again";
+  }
+  if (into.problem.empty() && stalled_since_ && context_.clock->now() - *stalled_since_ > kStalledAfter) {
+    into.problem = "the source has sent no records from offset " + text_of(end_) +
+                   " for over a minute; its tiered storage may be slow, or a quota may be too low";
+  }
+  if (into.problem.empty()) into.problem = key_problem_;
   into.skipped_from = std::exchange(skipped_from_, kNoOffset);
   into.skipped = std::exchange(skipped_, 0);
 }

@@ -54,6 +54,14 @@ class PartitionCopy {
 
   void report(PartitionReport& into);
 
+  // A gap may hide a tombstone. The copy passes one only below MirroredTopic::gaps_to(), and then needs check_keys().
+  void set_gaps_to(std::optional<Offset> offset) { gaps_to_ = offset; }  // nothing: the cluster's level is too low
+  Offset gaps_to() const { return gaps_to_.value_or(Offset{0}); }
+  std::optional<GapReport> gap_report() const;
+  bool needs_key_check() const;
+  void take_key_check(Offset gaps_to, const Result<std::optional<Offset>>& lost);  // `gaps_to` as it was at the start
+  bool is_compacted() const;
+
  private:
   using State = replication::CopyState;
 
@@ -65,6 +73,7 @@ class PartitionCopy {
   Status pass_gap(const State& state, Offset to, LeaderEpoch next_epoch);
   Status take_nothing(const State& state, bool may_be_gap);
   Status check_tombstones(const State& state);
+  Status check_gap(const State& state, Offset end);
   Status check_transactions(const State& state, size_t more_bytes);
   bool has_leapt(const State& before) const;
   bool has_records(Offset from, const State& state) const;
@@ -96,12 +105,20 @@ class PartitionCopy {
   size_t unchecked_bytes_ = 0;
   TimePoint resumes_at_{};  // after a leap of offsets
   bool waits_for_replicas_ = false;
+  std::optional<TimePoint> stalled_since_;  // The source has answered, but has sent none of the missing records.
 
   Timestamp complete_ms_;      // the copy has all records that were written before
   Timestamp needed_since_ms_;  // no tombstone that the copy needs is older
   Timestamp contact_ms_;       // of the last answer
   bool was_interrupted_ = false;
   bool was_level_ = false;
+
+  std::optional<Offset> gaps_to_;
+  Offset needed_gaps_to_{0};
+  Offset keys_checked_to_{0};
+  std::optional<Offset> lost_key_at_;
+  std::string key_problem_;
+  TimePoint check_keys_at_{};
 
   Halt halt_ = Halt::none;
   Offset diverged_at_ = kNoOffset;

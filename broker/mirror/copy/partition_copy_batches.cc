@@ -53,6 +53,10 @@ void PartitionCopy::take(const protocol::FetchResponse::PartitionData& data, con
     resumes_at_ = context_.clock->now() + std::chrono::seconds(state->offsets.log_end == Offset{0} ? 0 : 30);
   if (!taken) return fail(taken.error());
   last_bytes_ = batches->size();
+  if (!batches->empty() || end_ > state->offsets.log_end || end_ >= source_end_)
+    stalled_since_.reset();
+  else if (!stalled_since_)
+    stalled_since_ = context_.clock->now();
   if (from_ < end_) return;
   is_checked_ = true;
   halt_ = Halt::none;
@@ -146,12 +150,21 @@ Status PartitionCopy::check_tombstones(const State& state) {
   return Errc::conflict;
 }
 
+// The source has compacted offsets between the copy's end and `end`. Its settings may have changed, so the time alone
+// proves nothing.
+Status PartitionCopy::check_gap(const State& state, Offset end) {
+  TRY(check_tombstones(state));
+  if (!gaps_to_ || end <= *gaps_to_) return ok();
+  needed_gaps_to_ = std::max(end, source_end_);
+  return Errc::not_leader;
+}
+
 Status PartitionCopy::pass_gap(const State& state, Offset to, LeaderEpoch next_epoch) {
   constexpr int64_t kGapMax = int64_t{1} << 43;  // 4,096 batches, each in a segment of its own
   if (to.value() - end_.value() > kGapMax)
     return Error{Errc::corrupt, "the source's offsets jump from " + text_of(end_) + " to " + text_of(to)};
   const bool are_deleted = end_ < source_start_;
-  if (!are_deleted) TRY(check_tombstones(state));
+  if (!are_deleted) TRY(check_gap(state, to));
   // Consumers must not read on from the records before a deleted range, so prepare() removes those first.
   if (are_deleted && state.offsets.log_start < end_) return Errc::not_leader;
   const LeaderEpoch epoch_if_empty = std::clamp(next_epoch, LeaderEpoch{0}, epoch_);
@@ -183,7 +196,7 @@ Result<size_t> PartitionCopy::measure_run(const State& state, Bytes& batches, Le
     if (header.base_offset != next || header.leader_epoch > epoch_ || next.value() - end_.value() > kOffsetsAtOnceMax)
       break;
     if (header.leader_epoch < last_epoch) return diverge(std::max(log_.end_of_epoch(header.leader_epoch), Offset{0}));
-    if (header.record_count <= header.last_offset_delta) TRY(check_tombstones(state));
+    if (header.record_count <= header.last_offset_delta) TRY(check_gap(state, header.next_offset()));
     note_producer(header);
     last_epoch = header.leader_epoch;
     next = header.next_offset();

@@ -5,6 +5,7 @@
 #include "broker/kafka_client/error_words.h"
 #include "broker/kafka_client/features.h"
 #include "broker/metadata/image/features.h"
+#include "broker/protocol/messages/fetch.h"
 #include "broker/protocol/messages/list_offsets.h"
 #include "broker/protocol/messages/metadata.h"
 
@@ -125,6 +126,29 @@ Task<Result<SourceView>> Source::view(std::optional<std::vector<std::string>> to
   }
   set_brokers(view.brokers);
   co_return view;
+}
+
+Task<Result<Fetched>> Source::fetch(BrokerId broker, SourcePartition partition, Offset from, int32_t bytes) {
+  constexpr int16_t kByName = 12;
+  protocol::FetchRequest request;
+  request.max_wait_ms = 500;
+  request.min_bytes = 1;
+  request.max_bytes = bytes;
+  request.topics.emplace_back().topic = std::move(partition.topic);
+  auto& asked = request.topics.back().partitions.emplace_back();
+  asked.partition = partition.index.value();
+  asked.current_leader_epoch = partition.leader_epoch.value();
+  asked.fetch_offset = from.value();
+  asked.partition_max_bytes = bytes;
+  CO_TRY_ASSIGN(const protocol::FetchResponse response, co_await call(broker, request, kByName));
+  const std::chrono::milliseconds throttle(std::clamp(response.throttle_time_ms, 100, 4'000));
+  if (response.responses.empty() || response.responses.front().partitions.empty())
+    co_return Fetched{.throttle = throttle};
+  const auto& data = response.responses.front().partitions.front();
+  co_return Fetched{code_of(data.error_code),
+                    Offset{data.high_watermark},
+                    data.records.is_bytes() ? data.records.bytes() : Bytes(),
+                    {}};
 }
 
 Task<Result<bool>> Source::has_mirrors() {

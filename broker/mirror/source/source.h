@@ -38,6 +38,14 @@ struct SourcePartition {
   LeaderEpoch leader_epoch = kNoLeaderEpoch;
 };
 
+// The answer to a fetch of one partition. A quota of the source can leave it without records and offsets.
+struct Fetched {
+  protocol::ErrorCode error = protocol::ErrorCode::none;
+  Offset high_watermark = kNoOffset;
+  Bytes records{};
+  Duration throttle{};
+};
+
 enum class Bound : uint8_t { start, end, stable_end };
 
 // Connections to the brokers of a source, for one task at a time. It checks the cluster ID of each new connection, and
@@ -64,6 +72,7 @@ class Source {
 
   Task<Result<SourceView>> view(std::optional<std::vector<std::string>> topics);  // nothing: all
   Task<Result<bool>> has_mirrors();                                               // it is Millrace at kMirrorsLevel
+  Task<Result<Fetched>> fetch(BrokerId broker, SourcePartition partition, Offset from, int32_t bytes);
   // One for each partition; kNoOffset if the broker refuses that one.
   Task<Result<std::vector<Offset>>> offsets(BrokerId broker, const std::vector<SourcePartition>& partitions,
                                             Bound bound);

@@ -1,0 +1,128 @@
+// The controller: the ACLs and quotas that mirrors copy. A mirror's record lists those that follow its source. One that
+// is listed and does not exist was deleted here, and stays listed until the source has deleted it too.
+#include <algorithm>
+#include <set>
+
+#include "broker/metadata/controller/mirror_decisions.h"
+#include "broker/metadata/state/controller_state.h"
+
+namespace millrace::metadata {
+
+namespace {
+
+using Records = std::vector<machine::Record>;
+
+struct Following {
+  bool has_copies = false;  // The mirror of a primary would bring back what its standby has not removed yet.
+  bool was_primary = false;
+};
+
+Following following_of(const ClusterImage& image, const Mirror& mirror) {
+  Following following;
+  for (const auto& [id, topic] : mirrors_of(image).topics) {
+    if (topic->mirror != mirror.name || topic->role() != MirrorRole::copy || image.find_topic(id) == nullptr) continue;
+    following.has_copies = !mirror.is_finished;
+    following.was_primary = following.was_primary || topic->told_at > Offset{0};
+  }
+  return following;
+}
+
+void add_mirror(Records& records, const Mirror& before, Mirror next) {
+  if (next != before) add(records, MirrorRecord{before.name, std::make_shared<const Mirror>(std::move(next))});
+}
+
+}  // namespace
+
+Status add_change(Records& records, const ControllerState& state, const FollowAcls& command,
+                  const DecisionContext& /*context*/) {
+  const ClusterImage& image = state.image();
+  const Mirror* const mirror = find_mirror(image, command.mirror);
+  if (mirror == nullptr) return Errc::conflict;
+  const Following following = following_of(image, *mirror);
+  const auto exists = [&](const Acl& acl) { return image.acls && image.acls->all.find(acl) != nullptr; };
+  std::set<Acl> at_source(command.created.begin(), command.created.end());
+  at_source.insert(command.kept.begin(), command.kept.end());
+  std::set<Acl> listed, removed;
+  for (const Acl& acl : mirror->acls) {
+    if (at_source.contains(acl) || (exists(acl) && !following.has_copies)) {
+      listed.insert(acl);
+    } else if (exists(acl)) {
+      removed.insert(acl);
+    }
+  }
+  for (const Acl& acl : command.revoked) {
+    if (following.has_copies && following.was_primary && exists(acl) && !at_source.contains(acl)) removed.insert(acl);
+  }
+  // What a primary and its standby both have follows the primary, also after they have switched.
+  for (const Acl& acl : at_source) {
+    if ((command.is_paired || following.was_primary) && exists(acl) && listed.size() < kMirroredAccessMax)
+      listed.insert(acl);
+  }
+  for (const Acl& acl : removed) add(records, AclRecord{acl, false});
+  size_t count = (image.acls ? image.acls->all.size() : 0) - removed.size();
+  for (const Acl& acl : command.created) {
+    if (!following.has_copies || exists(acl) || !listed.insert(acl).second) continue;
+    // The mirror has left room for these, so another command has come between.
+    if (++count > kAclsMax || listed.size() > kMirroredAccessMax) return Errc::conflict;
+    add(records, AclRecord{acl, true});
+  }
+  Mirror next = *mirror;
+  next.acls.assign(listed.begin(), listed.end());
+  add_mirror(records, *mirror, std::move(next));
+  return ok();
+}
+
+Status add_change(Records& records, const ControllerState& state, const FollowQuotas& command,
+                  const DecisionContext& /*context*/) {
+  const ClusterImage& image = state.image();
+  const Mirror* const mirror = find_mirror(image, command.mirror);
+  if (mirror == nullptr) return Errc::conflict;
+  const Following following = following_of(image, *mirror);
+  const auto find = [&](const QuotaEntity& one) { return image.quotas ? image.quotas->entities.find(one) : nullptr; };
+  size_t count = image.quotas ? image.quotas->entities.size() : 0;
+  std::set<QuotaEntity> listed;
+  for (const QuotaEntity& entity : mirror->quotas) {
+    if (command.quotas.contains(entity) || (find(entity) != nullptr && !following.has_copies)) {
+      listed.insert(entity);
+    } else if (find(entity) != nullptr) {
+      add(records, ClientQuotaRecord{entity, {}});
+      --count;
+    }
+  }
+  bool is_full = false;
+  for (const auto& [entity, limits] : command.quotas) {
+    const QuotaLimits* const current = find(entity);
+    if (current != nullptr && *current == limits) {
+      if ((following.was_primary || !following.has_copies) && listed.size() < kMirroredAccessMax) listed.insert(entity);
+    } else if (following.has_copies && current != nullptr) {
+      if (listed.contains(entity)) add(records, ClientQuotaRecord{entity, limits});
+    } else if (following.has_copies && !listed.contains(entity)) {
+      is_full = count >= kQuotaEntitiesMax || listed.size() >= kMirroredAccessMax;
+      if (is_full) continue;
+      add(records, ClientQuotaRecord{entity, limits});
+      listed.insert(entity);
+      ++count;
+    }
+  }
+  // The changes come first, and the next round reports the limit.
+  if (is_full && records.empty()) {
+    return Error{Errc::policy_violation, "a mirror copies at most " + std::to_string(kMirroredAccessMax) +
+                                             " quotas, and a cluster has at most " + std::to_string(kQuotaEntitiesMax)};
+  }
+  Mirror next = *mirror;
+  next.quotas.assign(listed.begin(), listed.end());
+  add_mirror(records, *mirror, std::move(next));
+  return ok();
+}
+
+void release_mirrored_quotas(Records& records, const ClusterImage& image, const std::set<QuotaEntity>& changed) {
+  for (const auto& [name, mirror] : mirrors_of(image).by_name) {
+    const auto is_changed = [&](const QuotaEntity& entity) { return changed.contains(entity); };
+    if (std::ranges::none_of(mirror->quotas, is_changed) || !following_of(image, *mirror).has_copies) continue;
+    Mirror next = *mirror;
+    std::erase_if(next.quotas, is_changed);
+    add_mirror(records, *mirror, std::move(next));
+  }
+}
+
+}  // namespace millrace::metadata

@@ -1,0 +1,146 @@
+#include "broker/mirror/control/access_rules.h"
+
+#include <algorithm>
+#include <map>
+
+#include "broker/base/ensure.h"
+
+namespace millrace::mirror {
+namespace {
+
+using metadata::Acl;
+using metadata::ResourceType;
+
+bool is_pattern(const Acl& acl) { return acl.is_prefix || acl.name == "*"; }
+std::string_view stem_of(const Acl& acl) { return !acl.is_prefix && acl.name == "*" ? "" : std::string_view(acl.name); }
+
+bool covers(const Acl& acl, const std::string& name) {
+  return is_pattern(acl) ? name.starts_with(stem_of(acl)) : name == acl.name;
+}
+
+bool covers_one(const Acl& acl, const Names& names) {
+  const auto first = names.lower_bound(stem_of(acl));
+  return first != names.end() && covers(acl, *first);
+}
+
+// Tells whether an ACL has a resource and a principal in common with one of many others.
+class Overlaps {
+ public:
+  void add(const Acl& acl) {
+    for (Resources* const resources : {&of_all_[acl.type], &by_principal_[{acl.type, acl.principal}]})
+      (is_pattern(acl) ? resources->prefixes : resources->literals).emplace(stem_of(acl));
+  }
+  bool has(const Acl& acl) const {
+    const auto is_in = [&](const auto& index, const auto& key) {
+      const auto found = index.find(key);
+      return found != index.end() && found->second.overlap(acl);
+    };
+    if (acl.principal == metadata::kAnyone) return is_in(of_all_, acl.type);
+    return is_in(by_principal_, std::pair(acl.type, acl.principal)) ||
+           is_in(by_principal_, std::pair(acl.type, std::string(metadata::kAnyone)));
+  }
+
+ private:
+  struct Resources {
+    Names literals, prefixes;
+
+    bool overlap(const Acl& acl) const {
+      for (size_t size = 0; size <= std::min(stem_of(acl).size(), acl::kAclTextBytesMax); ++size) {
+        if (prefixes.contains(stem_of(acl).substr(0, size))) return true;
+      }
+      return covers_one(acl, literals) || covers_one(acl, prefixes);
+    }
+  };
+  std::map<ResourceType, Resources> of_all_;
+  std::map<std::pair<ResourceType, std::string>, Resources> by_principal_;
+};
+
+class Chooser {
+ public:
+  Chooser(const Spec& spec, const SourceAcls& source, const AccessHere& here)
+      : spec_(spec), source_(source), here_(here) {
+    for (const Acl& acl : source.invalid_denials) invalid_denials_.add(acl);
+    for (const Acl& acl : source.valid) {
+      if (acl.type == ResourceType::topic && is_selected(acl)) principals_.insert(acl.principal);
+    }
+  }
+
+  AclChoice run() {
+    for (const Acl& acl : source_.valid) {
+      if (acl.allows && (here_.copied.contains(acl) || is_selected(acl))) take_permission(acl);
+    }
+    Overlaps permissions;
+    for (const auto& each : chosen_) permissions.add(each.first);
+    for (const Acl& acl : source_.valid) {
+      if (!acl.allows && (here_.copied.contains(acl) || is_selected(acl) || permissions.has(acl))) chosen_[acl] = true;
+    }
+    for (const Acl& acl : here_.copied) {
+      if (!acl.allows && acl.type == ResourceType::topic && covers_one(acl, here_.promoted))
+        chosen_.emplace(acl, false);
+    }
+    fit_into_room();
+    return std::move(choice_);
+  }
+
+ private:
+  // ACLs on the cluster are left out, because they would let the source choose this cluster's administrators.
+  bool is_selected(const Acl& acl) const {
+    if (acl.type == ResourceType::transactional_id) return !acl.allows || principals_.contains(acl.principal);
+    if (acl.type == ResourceType::group)
+      return stem_of(acl).empty() || covers_one(acl, here_.groups) || spec_.has_group(acl.name);
+    return acl.type == ResourceType::topic && (stem_of(acl).empty() || covers_one(acl, here_.copies) ||
+                                               covers_one(acl, here_.promoted) || spec_.has_topic(acl.name));
+  }
+
+  void take_permission(const Acl& acl) {
+    if (invalid_denials_.has(acl)) {
+      choice_.problem =
+          "permissions of " + acl.principal + " are left out, because a denial that limits them is not valid here";
+      return;
+    }
+    const bool covers_own = acl.type == ResourceType::topic && covers_one(acl, here_.own_topics);
+    chosen_[acl] = chosen_[acl] || !covers_own;
+    if (!covers_own || !is_pattern(acl) || here_.copied.contains(acl)) return;
+    for (const Names* const topics : {&here_.copies, &here_.promoted}) {
+      for (auto at = topics->lower_bound(stem_of(acl)); at != topics->end() && covers(acl, *at); ++at) {
+        const std::string& topic = *at;
+        if (chosen_.size() > source_.valid.size() + here_.room) return;  // fit_into_room() reports it
+        Acl literal = acl;
+        literal.is_prefix = false;
+        literal.name = topic;
+        chosen_[literal] = chosen_[literal] || topics == &here_.copies;
+        if (topics == &here_.copies) choice_.narrowed.insert(topic);
+      }
+    }
+  }
+
+  // Denials come first, and then what has been copied already.
+  void fit_into_room() {
+    std::vector<std::pair<Acl, bool>> all(chosen_.begin(), chosen_.end());
+    std::ranges::stable_sort(all, {}, [&](const auto& one) {
+      return std::tuple(one.first.allows, !here_.copied.contains(one.first), !one.second);
+    });
+    if (all.size() > here_.room) {
+      choice_.problem = "some are left out, because there is room for only " + std::to_string(here_.room) + " ACLs";
+      ENSURE(all[here_.room].first.allows || here_.room == 0 || !all[here_.room - 1].first.allows);
+      all.resize(here_.room);
+    }
+    for (auto& [acl, is_created] : all) (is_created ? choice_.created : choice_.kept).push_back(std::move(acl));
+  }
+
+  const Spec& spec_;
+  const SourceAcls& source_;
+  const AccessHere& here_;
+  Overlaps invalid_denials_;
+  Names principals_;            // that have ACLs on the selected topics
+  std::map<Acl, bool> chosen_;  // whether it may be created
+  AclChoice choice_;
+};
+
+}  // namespace
+
+AclChoice choose_acls(const Spec& spec, const SourceAcls& source, const AccessHere& here) {
+  return Chooser(spec, source, here).run();
+}
+
+}  // namespace millrace::mirror

@@ -1,0 +1,43 @@
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "broker/metadata/commands/mirror_commands.h"
+#include "broker/mirror/spec.h"
+
+// Chooses the ACLs of the source that a mirror copies. Pure. Nobody gains access through a mirror:
+// - No new ALLOW covers a topic that this cluster owns. A pattern that would is copied as one ACL for each copy.
+// - An ALLOW comes with every DENY that overlaps it. If such a DENY cannot be copied, the ALLOW is removed.
+// - A copied DENY stays while it covers a promoted topic.
+// - No fault of one ACL, and no limit, keeps a revocation from being copied.
+// The controller adds the last rule: an ACL that was deleted here is not created again (metadata::FollowAcls).
+namespace millrace::mirror {
+
+using Names = std::set<std::string, std::less<>>;
+
+struct SourceAcls {
+  std::vector<metadata::Acl> valid;
+  std::vector<metadata::Acl> invalid_denials{};  // only the resources and principals are set
+};
+
+struct AccessHere {
+  Names copies{};
+  Names promoted{};
+  Names own_topics{};  // all that are no copies of this mirror, including the promoted ones
+  Names groups{};      // of the source, that the mirror selects
+  std::set<metadata::Acl> copied{};
+  size_t room = metadata::kMirroredAccessMax;
+};
+
+struct AclChoice {
+  std::vector<metadata::Acl> created{};  // see metadata::FollowAcls
+  std::vector<metadata::Acl> kept{};
+  Names narrowed{};       // the copies that have got ACLs of their own in place of a pattern
+  std::string problem{};  // why some are left out
+};
+
+AclChoice choose_acls(const Spec& spec, const SourceAcls& source, const AccessHere& here);
+
+}  // namespace millrace::mirror

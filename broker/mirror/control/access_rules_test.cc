@@ -1,0 +1,106 @@
+#include "broker/mirror/control/access_rules.h"
+
+#include <random>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace millrace::mirror {
+namespace {
+
+using metadata::Acl;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+using ::testing::UnorderedElementsAre;
+
+// A name that ends with ">" is a prefix.
+Acl allow(const std::string& user, std::string name, bool allows = true) {
+  const bool is_prefix = name.ends_with('>');
+  if (is_prefix) name.pop_back();
+  return {.is_prefix = is_prefix, .name = name, .principal = "User:" + user, .host = "*", .allows = allows};
+}
+Acl deny(const std::string& user, const std::string& name) { return allow(user, name, false); }
+
+class AccessRules : public ::testing::Test {
+ protected:
+  AclChoice choose(const SourceAcls& source) const { return choose_acls(spec_, source, here_); }
+
+  const Spec spec_ = Spec::parse({{"bootstrap.servers", "old:9092"}, {"topics.pattern", "orders|shop.*"}}).value();
+  AccessHere here_{.copies = {"orders", "shop"}};
+};
+
+TEST_F(AccessRules, a_pattern_comes_with_the_denials_that_limit_it) {
+  EXPECT_THAT(choose({{allow("ann", "*"), deny("ann", "pay>"), deny("*", "hr"), deny("bob", "payroll")}}).created,
+              UnorderedElementsAre(allow("ann", "*"), deny("ann", "pay>"), deny("*", "hr")));
+}
+
+TEST_F(AccessRules, a_pattern_that_covers_a_topic_of_this_cluster_is_narrowed_to_the_copies) {
+  here_.own_topics = {"private"};
+  const AclChoice choice = choose({{allow("ann", "*"), allow("bob", "sh>")}});
+  EXPECT_THAT(choice.created, UnorderedElementsAre(allow("ann", "orders"), allow("ann", "shop"), allow("bob", "sh>")));
+  EXPECT_EQ(choice.narrowed, here_.copies);
+}
+
+TEST_F(AccessRules, a_promoted_topic_keeps_its_acls_and_gets_no_new_permission) {
+  here_ = {.copies = {"orders"}, .promoted = {"shop"}, .own_topics = {"shop"}};
+  here_.copied = {allow("ann", "*"), deny("eve", "shop"), deny("eve", "orders")};
+  const AclChoice choice = choose({{allow("ann", "*"), allow("bob", "shop")}});
+  EXPECT_THAT(choice.created, IsEmpty());
+  EXPECT_THAT(choice.kept, UnorderedElementsAre(allow("ann", "*"), allow("bob", "shop"), deny("eve", "shop")));
+}
+
+TEST_F(AccessRules, an_invalid_denial_removes_only_the_permissions_that_it_limits) {
+  here_.copied = {allow("ann", "orders"), allow("gone", "orders")};
+  const AclChoice choice =
+      choose({{allow("ann", "orders"), allow("ann", "shop"), allow("bob", "orders")}, {deny("ann", "ord>")}});
+  EXPECT_THAT(choice.created, UnorderedElementsAre(allow("ann", "shop"), allow("bob", "orders")));
+  EXPECT_THAT(choice.kept, IsEmpty());
+  EXPECT_THAT(choice.problem, HasSubstr("User:ann"));
+}
+
+TEST_F(AccessRules, at_the_limit_denials_come_first_and_new_permissions_last) {
+  here_.room = 2;
+  here_.copied = {allow("bob", "orders")};
+  const AclChoice choice = choose({{allow("ann", "orders"), allow("bob", "orders"), deny("eve", "orders")}});
+  EXPECT_THAT(choice.created, UnorderedElementsAre(allow("bob", "orders"), deny("eve", "orders")));
+  EXPECT_THAT(choice.problem, HasSubstr("only 2"));
+}
+
+bool permits(const std::vector<Acl>& acls, const std::string& user, const std::string& topic) {
+  bool is_allowed = false;
+  for (const Acl& acl : acls) {
+    const bool covers = acl.is_prefix ? topic.starts_with(acl.name) : acl.name == "*" || acl.name == topic;
+    if (!covers || (acl.principal != "User:*" && acl.principal != "User:" + user)) continue;
+    if (!acl.allows) return false;
+    is_allowed = true;
+  }
+  return is_allowed;
+}
+
+TEST_F(AccessRules, random_acls_permit_nothing_that_the_source_denies_and_nothing_on_other_topics) {
+  const std::vector<std::string> topics{"orders", "shop", "shop2", "other", "pay"}, users{"ann", "bob", "*"};
+  const std::vector<std::string> names{"*", "o>", "or>", "orders", "sh>", "shop", "shop2", "other", "p>", "pay"};
+  std::mt19937 random(1);
+  for (int round = 0; round < 3000; ++round) {
+    SourceAcls source;
+    std::vector<Acl> all;
+    for (int i = 0; i < 6; ++i) {
+      const Acl& acl = all.emplace_back(allow(users[random() % 3], names[random() % names.size()], random() % 3 != 0));
+      (!acl.allows && random() % 8 == 0 ? source.invalid_denials : source.valid).push_back(acl);
+    }
+    here_.own_topics = random() % 2 == 0 ? Names{} : Names{topics[2 + random() % 3]};
+    here_.room = random() % 4 == 0 ? random() % 5 : 100;
+    const AclChoice choice = choose(source);
+    for (const std::string& topic : topics) {
+      for (const char* const user : {"ann", "bob"}) {
+        const bool may = permits(all, user, topic) && !here_.own_topics.contains(topic);
+        const bool must = may && here_.copies.contains(topic) && choice.problem.empty();
+        const bool does = permits(choice.created, user, topic);
+        ASSERT_TRUE(does ? may : !must) << "round " << round << ": " << user << " on " << topic;
+      }
+    }
+  }
+}
+
+}  // namespace
+}  // namespace millrace::mirror
