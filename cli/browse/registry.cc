@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <map>
 #include <nlohmann/json.hpp>
-#include <set>
 
 #include "broker/base/mutex.h"
 #include "broker/base/url.h"
-#include "broker/schemas/client/subjects.h"
+#include "broker/schemas/client/references.h"
+#include "broker/schemas/formats/references.h"
 #include "cli/browse/notes.h"
 #include "cli/browse/schema.h"
 
@@ -15,11 +15,6 @@ namespace millrace::browse {
 namespace {
 
 using FoundSchema = Result<std::shared_ptr<const Schema>>;
-
-// Such as ":.old:", or "" for the default context.
-std::string context_prefix(const std::string& subject) {
-  return subject.substr(0, subject.starts_with(":.") ? subject.find(':', 1) + 1 : 0);
-}
 
 // Loads one schema with its references. Errors are those of schema_client::Client.
 class SchemaLoader {
@@ -60,39 +55,45 @@ class SchemaLoader {
   }
 
   Result<schemas::SchemaPointer> parse(schemas::Type type, const Entry& entry) {
-    TRY(add_references(entry));
-    std::vector<schemas::Source> sources;
-    for (const auto& [name, text] : references_) sources.push_back({name, text});
-    return schemas::parse(type, entry.schema.text, sources, schemas::Strictness::stored);
+    TRY(count(entry));
+    const auto parse_with = [&](schemas::Precedence precedence) -> Result<schemas::SchemaPointer> {
+      TRY_ASSIGN(const auto targets, schemas::ReferenceList<SchemaLoader>::of(*this, entry, precedence));
+      std::vector<schemas::Source> sources;
+      for (const auto& [name, target] : targets) sources.push_back({name, target->schema.text});
+      return schemas::parse(type, entry.schema.text, sources, schemas::Strictness::stored);
+    };
+    Result<schemas::SchemaPointer> parsed = parse_with(schemas::Precedence::nearest);
+    if (parsed || entry.schema.references.empty() || is_outage(parsed.error())) return parsed;
+    return parse_with(schemas::Precedence::first);
   }
 
-  Status add_references(const Entry& entry) {
+  Status count(const Entry& entry) {
     bytes_ += entry.schema.text.size();
     for (const auto& reference : entry.schema.references)
       bytes_ += sizeof reference + reference.name.size() + reference.subject.size();
-    if (bytes_ > schemas::kSourcesBytesMax) return Error{Errc::malformed, "it is too large"};
-    const std::string context = context_prefix(entry.subject);
-    for (const auto& [name, subject, version] : entry.schema.references) {
-      if (!seen_.insert(name).second) continue;
-      if (seen_.size() > schemas::kReferencesMax) return Error{Errc::malformed, "it has too many references"};
-      if (clock_.now() > end_) return Error{Errc::timed_out, "its references take too long"};
-      Result<Entry> found =
-          get(schema_client::version_path(subject.starts_with(":.") ? subject : context + subject, version) +
-              "?deleted=true");
-      if (!found && found.error().code == Errc::not_found) return Error{Errc::malformed, "a reference does not exist"};
-      TRY(found);
-      TRY(add_references(*found));
-      references_.emplace_back(name, std::move(found->schema.text));
-    }
-    return ok();
+    return bytes_ > schemas::kSourcesBytesMax ? Error{Errc::malformed, "it is too large"} : ok();
+  }
+
+  friend schemas::ReferenceList<SchemaLoader>;
+  using Node = Entry;
+  static const auto& references_of(const Entry& entry) { return entry.schema.references; }
+  Result<const Entry*> load(const Entry& referrer, const schema_client::Reference& reference) {
+    const std::string path = schema_client::version_path(
+        schema_client::referenced_subject(referrer.subject, reference.subject), reference.version);
+    if (const auto known = loaded_.find(path); known != loaded_.end()) return &known->second;
+    if (clock_.now() > end_) return Error{Errc::timed_out, "its references take too long"};
+    Result<Entry> found = get(path + "?deleted=true");
+    if (!found && found.error().code == Errc::not_found) return Error{Errc::malformed, "a reference does not exist"};
+    TRY(found);
+    TRY(count(*found));
+    return &(loaded_[path] = *std::move(found));
   }
 
   const schema_client::Client& client_;
   const Clock& clock_;
   const TimePoint end_;
   bool is_protobuf_ = false;
-  std::set<std::string> seen_;
-  std::vector<std::pair<std::string, std::string>> references_;
+  std::map<std::string, Entry> loaded_;  // by path
   size_t bytes_ = 0;
 };
 
@@ -150,7 +151,7 @@ class CachingRegistry final : public Registry {
     TRY(listed);
     for (const nlohmann::json& one : *listed) {
       const std::string name = one.is_string() ? one.get<std::string>() : "";
-      if (name.substr(context_prefix(name).size()) == subject) names.push_back(name);
+      if (schema_client::parts_of(name).name == subject) names.push_back(name);
     }
     return names;
   }

@@ -65,11 +65,14 @@ TEST_F(RegistryTest, failures_cause_few_requests_and_are_forgotten) {
 TEST_F(RegistryTest, references_are_bounded) {
   int count = 0;
   const schema_client::Client endless([&count](const schema_client::Call&) -> Result<schema_client::Reply> {
-    return schema_client::Reply{200,
-                                R"({"schema": "\"long\"", "references": [{"subject": "s", "version": 1, "name": ")" +
-                                    std::to_string(++count) + "\"}]}"};
+    const std::string next = std::to_string(++count);
+    return schema_client::Reply{200, R"({"schema": "\"long\"", "references": [{"subject": "s", "version": )" + next +
+                                         R"(, "name": ")" + next + "\"}]}"};
   });
-  EXPECT_TRUE(Registry::over(endless, clock_)->find({1}, "").error().context.ends_with("too many references."));
+  EXPECT_TRUE(Registry::over(endless, clock_)
+                  ->find({1}, "")
+                  .error()
+                  .context.ends_with("more than 1000 direct and indirect references."));
 }
 
 TEST_F(RegistryTest, wrong_settings_are_refused) {

@@ -4,6 +4,7 @@
 
 #include "broker/schemas/formats/avro/avro.h"
 #include "broker/schemas/formats/common/input.h"
+#include "broker/schemas/formats/common/json_node.h"
 #include "broker/schemas/formats/json/json.h"
 #include "broker/schemas/formats/protobuf/protobuf.h"
 
@@ -40,7 +41,7 @@ std::optional<Type> type_named(std::string_view name) {
 }
 
 Result<SchemaPointer> parse(Type type, std::string_view text, const std::vector<Source>& references,
-                            Strictness strictness) {
+                            Strictness strictness, const Schema* sibling) {
   TRY(check_schema_text(text));
   if (references.size() > kReferencesMax) return above_limit("the schema", kReferencesMax, "references");
   size_t bytes = text.size();
@@ -51,7 +52,12 @@ Result<SchemaPointer> parse(Type type, std::string_view text, const std::vector<
     TRY(within_reference(source, check_schema_text(source.text)));
     sources.push_back({source.name, without_byte_order_mark(source.text)});
   }
+  if (sibling != nullptr) return parse_protobuf_beside(*sibling, without_byte_order_mark(text), strictness);
   return format_of(type).parse(without_byte_order_mark(text), sources, strictness);
+}
+
+size_t count_elements(Type type, std::string_view text) {
+  return type == Type::protobuf ? count_proto_tokens(without_byte_order_mark(text)) : count_json_values(text);
 }
 
 uint64_t sketch(Type type, std::string_view text) { return format_of(type).sketch(without_byte_order_mark(text)); }

@@ -16,7 +16,7 @@ namespace millrace::schemas {
 inline constexpr size_t kTextBytesMax = size_t{1} << 20;     // of one schema
 inline constexpr size_t kReferencesMax = 1000;               // of one schema, with the indirect ones
 inline constexpr size_t kSourcesBytesMax = size_t{8} << 20;  // of one schema with all that it references
-inline constexpr int64_t kComparisonStepsMax = 20'000'000;   // of one request
+inline constexpr int64_t kComparisonStepsMax = 20'000'000;   // of two schemas
 
 enum class Type : uint8_t { avro, protobuf, json };
 std::string_view name_of(Type type);  // AVRO, PROTOBUF or JSON
@@ -50,14 +50,23 @@ class Schema {
   // The names that the record name strategies use: of the Avro type or the branches of its union, of all Protobuf
   // messages, or the `title` of a JSON Schema.
   virtual std::vector<std::string> record_names() const = 0;
+  // An estimate of its memory, without that of the references which it shares with a sibling.
+  virtual size_t bytes() const = 0;
+  // Avro: like text(), but it also defines the referenced types. Otherwise "".
+  virtual std::string expanded_text() const { return {}; }
 };
 using SchemaPointer = std::shared_ptr<const Schema>;
 
 // `references` has the indirect ones too, and each comes after those that it uses. Protobuf may be text or a
 // FileDescriptorProto in base64. Errors: message_too_large for a size above its limit, and otherwise malformed. Their
-// context is a clause that names the place and the cause.
+// context is a clause that names the place and the cause. A `sibling` is a Protobuf schema with the same references,
+// which are then not parsed again.
 Result<SchemaPointer> parse(Type type, std::string_view text, const std::vector<Source>& references,
-                            Strictness strictness);
+                            Strictness strictness, const Schema* sibling = nullptr);
+
+// About the number of JSON values or Protobuf tokens, found in a small part of the time that parsing takes. The time
+// and the memory of parsing are in proportion to it.
+size_t count_elements(Type type, std::string_view text);
 
 // A hash of the text alone, which is much faster than parsing. Texts whose schemas can have the same normalized
 // identity have the same sketch, so a registry parses only the stored schemas with the sketch of a new one.

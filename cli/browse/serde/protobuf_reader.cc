@@ -218,7 +218,7 @@ class ProtobufReader {
       const Field& field = *type.field(i);
       const Items own = numbered(items, field.number());
       if (own.empty() ? field.has_presence() : is_replaced(field, items)) continue;
-      out_.member(field.name());
+      out_.member(schemas::proto_name(field));
       whole_field(field, own, depth);
     }
     unknown_fields(type, items);

@@ -5,6 +5,8 @@
 
 #include <google/protobuf/descriptor.h>
 
+#include "broker/schemas/formats/protobuf/file.h"
+
 // What the reader and the writer of Protobuf know about types.
 namespace millrace::browse::proto {
 

@@ -197,6 +197,9 @@ class ProtobufWriter {
   static const Field* field_named(const Type& type, const std::string& name) {
     const Field* found = type.FindFieldByName(name);
     for (int i = 0; found == nullptr && i < type.field_count(); ++i) {
+      if (schemas::proto_name(*type.field(i)) == name) found = type.field(i);
+    }
+    for (int i = 0; found == nullptr && i < type.field_count(); ++i) {
       if (type.field(i)->json_name() == name) found = type.field(i);
     }
     return found;
@@ -207,7 +210,7 @@ class ProtobufWriter {
     if (number > 0 && number <= Field::kMaxNumber && type.FindFieldByNumber(number) == nullptr)
       return untyped(number, item, out);
     std::vector<std::string> names;
-    for (int i = 0; i < type.field_count(); ++i) names.emplace_back(type.field(i)->name());
+    for (int i = 0; i < type.field_count(); ++i) names.emplace_back(schemas::proto_name(*type.field(i)));
     return input_.unknown_field(std::string(type.full_name()), names);
   }
 
@@ -228,13 +231,14 @@ class ProtobufWriter {
       const auto* const oneof = field->containing_oneof();
       for (int i = 0; oneof != nullptr && i < oneof->field_count(); ++i) {
         if (fields.contains(oneof->field(i)->number()))
-          return input_.wrong("is in the same oneof as " + std::string(oneof->field(i)->name()) + "; set only one");
+          return input_.wrong("is in the same oneof as " + std::string(schemas::proto_name(*oneof->field(i))) +
+                              "; set only one");
       }
       TRY(whole_field(*field, item, depth, fields[field->number()]));
     }
     for (int i = 0; i < type.field_count(); ++i) {
       if (!type.field(i)->is_required() || fields.contains(type.field(i)->number())) continue;
-      const Step step(input_, type.field(i)->name());
+      const Step step(input_, schemas::proto_name(*type.field(i)));
       return input_.wrong("is missing");
     }
     for (const auto& [number, bytes] : fields) out += bytes;

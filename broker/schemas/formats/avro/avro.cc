@@ -23,6 +23,26 @@ class ParsedAvro final : public Schema {
   std::string expanded_identity(bool normalizes) const override {
     return print_avro(root(), {.normalizes = normalizes, .is_identity = true, .expands_references = true});
   }
+  std::string expanded_text() const override { return print_avro(root(), {.expands_references = true}); }
+
+  size_t bytes() const override {
+    size_t sum = sizeof *this;
+    const auto add_extras = [&](const auto& part) {
+      sum += part.name.size() + bytes_of(part.aliases);
+      for (const JsonNode& attribute : part.attributes)
+        sum += sizeof attribute + attribute.key.size() + attribute.text.size();
+    };
+    for (const auto& type : graph_.types) {
+      add_extras(*type);
+      sum += sizeof(AvroType) + sizeof(AvroField) * type->fields.size() + bytes_of(type->symbols) +
+             sizeof(void*) * (type->children.size() + type->by_name.size() + 4) + type->logical_type.size();
+      for (const AvroField& field : type->fields) {
+        add_extras(field);
+        sum += field.default_json.size();
+      }
+    }
+    return sum;
+  }
 
   std::vector<std::string> record_names() const override {
     if (root().is_named()) return {root().name};

@@ -52,6 +52,10 @@ int32_t natural_number(const JsonNode* node) {
   return node != nullptr && node->is_number() ? std::max(parse_number<int32_t>(node->text).value_or(-1), -1) : -1;
 }
 
+JsonNode attribute_of(const JsonNode& member) {
+  return member.items.empty() ? member : JsonNode{member.kind, member.key, json_text_of(member)};
+}
+
 class AvroParser {
  public:
   explicit AvroParser(AvroGraph& graph) : graph_(graph) {}
@@ -162,7 +166,8 @@ class AvroParser {
     const std::string name = avro_full_name(*given, space != nullptr ? *space : outer);
     if (name.size() > kFullNameBytesMax)
       return invalid("the name " + in_quotes(name) + " has more than " + std::to_string(kFullNameBytesMax) + " bytes");
-    for (const std::string_view part : split(name, '.')) TRY(check_name(part));
+    // Before 1.12, Java accepted any namespace, and connectors derive theirs from names such as "shop-db".
+    TRY(check_name(avro_simple_name(name)));
     if (avro_kind(name).value_or(kind) <= Kind::string)
       return invalid(in_quotes(name) + " is the name of a primitive type");
     TRY(count_name(name.size()));
@@ -197,7 +202,7 @@ class AvroParser {
       const bool is_standard =
           is_avro_type_key(member.key) || (type.kind == Kind::enumeration && member.key == "default");
       if (is_standard && !(member.key == "doc" && member.is_string() && type.is_named())) continue;
-      type.attributes.push_back(member);
+      type.attributes.push_back(attribute_of(member));
       if (member.key == "logicalType" && member.is_string()) type.logical_type = member.text;
       if (member.key == "precision") type.precision = natural_number(&member);
       if (member.key == "scale") type.scale = natural_number(&member);
@@ -272,7 +277,7 @@ class AvroParser {
           return invalid("\"order\" must be ascending, descending or ignore");
         }
       } else if (!is_avro_field_key(key) || (key == "doc" && member.is_string())) {
-        field.attributes.push_back(member);
+        field.attributes.push_back(attribute_of(member));
       }
     }
     return read_aliases(node, std::nullopt, field.aliases);

@@ -64,7 +64,8 @@ class AvroPrinter {
     for (const JsonNode* const attribute : ordered_members(attributes, style_.normalizes)) {
       if (is_standard(attribute->key)) continue;
       key(attribute->key);
-      append_json(*attribute, json_, out_);
+      const bool is_packed = (attribute->is_array() || attribute->is_object()) && !attribute->text.empty();
+      append_json(is_packed ? parse_json_node(attribute->text).value() : *attribute, json_, out_);
     }
   }
 

@@ -25,6 +25,10 @@ TEST_F(AvroFormat, PrintsAsJavaDoes) {
   EXPECT_EQ(schema->record_names(), std::vector<std::string>{"shop.Order"});
 }
 
+TEST_F(AvroFormat, ANamespaceMayHaveAnyCharacters) {
+  EXPECT_EQ(refusal("{'type':'record','name':'Value','namespace':'shop-db.public.1','fields':[]}"), "");
+}
+
 TEST_F(AvroFormat, EqualityIgnoresSpelling) {
   EXPECT_EQ(equality("\xef\xbb\xbf{'type':'string','name':'unused'}\r\n", "'string'"), "always");
   EXPECT_EQ(

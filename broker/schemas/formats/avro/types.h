@@ -14,6 +14,8 @@ namespace millrace::schemas {
 
 struct AvroType;
 
+// An attribute that is an array or an object has its JSON in `text`, because its items would take 50 times as much.
+
 struct AvroField {
   std::string name;
   const AvroType* type = nullptr;

@@ -34,6 +34,12 @@ Status NameBudget::spend(size_t bytes) {
   return ok();
 }
 
+size_t bytes_of(const std::vector<std::string>& texts) {
+  size_t sum = sizeof(std::string) * texts.capacity();
+  for (const std::string& text : texts) sum += text.size();
+  return sum;
+}
+
 std::string excerpt(std::string_view text, size_t bytes_max) {
   return printable(text.substr(0, bytes_max)) + (text.size() > bytes_max ? "..." : "");
 }

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "broker/base/result.h"
 #include "broker/schemas/formats/schema.h"
@@ -27,6 +28,8 @@ class NameBudget {
   static constexpr size_t kFactor = 16, kSpareBytes = size_t{16} << 10;
   size_t left_ = 0;
 };
+
+size_t bytes_of(const std::vector<std::string>& texts);  // of their memory
 
 // A user's text, shortened and without control characters.
 std::string excerpt(std::string_view text, size_t bytes_max = 120);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "broker/base/strings.h"
+#include "broker/schemas/formats/common/input.h"
 #include "broker/schemas/formats/common/json_scanner.h"
 
 namespace millrace::schemas {
@@ -56,6 +57,7 @@ void read_json_node(JsonScanner& in, JsonNode& node) {
       read_json_node(in, node.items.back());
     }
     merge_repeated_keys(node.items);
+    if (node.items.size() == 1) node.items.shrink_to_fit();
   } else if (first == '[') {
     node.kind = Kind::array;
     for (bool more = in.enter(']'); more; more = in.next(']')) read_json_node(in, node.items.emplace_back());
@@ -66,6 +68,26 @@ void read_json_node(JsonScanner& in, JsonNode& node) {
     node.kind = first == 'n' ? Kind::null : first == 't' || first == 'f' ? Kind::boolean : Kind::number;
     node.text = in.literal();
   }
+}
+
+// Consumes a value, and returns the number of values in it.
+size_t skip_json_value(JsonScanner& in, bool& is_sorted) {
+  size_t count = 1;
+  const char first = in.peek();
+  if (first == '{') {
+    std::string previous;
+    for (bool more = in.enter('}'); more; more = in.next('}')) {
+      const std::string_view key = in.key();
+      is_sorted = is_sorted && previous <= key;
+      if (is_sorted) previous = key;
+      count += skip_json_value(in, is_sorted);
+    }
+  } else if (first == '[') {
+    for (bool more = in.enter(']'); more; more = in.next(']')) count += skip_json_value(in, is_sorted);
+  } else {
+    static_cast<void>(first == '"' ? in.string() : in.literal());
+  }
+  return count;
 }
 
 std::string shortest_digits(double value, std::chars_format format) {
@@ -122,6 +144,19 @@ Result<JsonNode> parse_json_node(std::string_view text) {
   read_json_node(in, root);
   TRY(in.finish());
   return root;
+}
+
+size_t count_json_values(std::string_view text) {
+  JsonScanner in(without_byte_order_mark(text));
+  bool is_sorted = false;
+  return skip_json_value(in, is_sorted);
+}
+
+bool has_sorted_keys(std::string_view text) {
+  JsonScanner in(text);
+  bool is_sorted = true;
+  skip_json_value(in, is_sorted);
+  return is_sorted && in.finish();
 }
 
 std::optional<double> finite_double(std::string_view text) {

@@ -33,6 +33,9 @@ struct JsonNode {
 
 // Accepts comments. A repeated key keeps its first position and its last value.
 Result<JsonNode> parse_json_node(std::string_view text);
+// These two build no nodes.
+size_t count_json_values(std::string_view text);  // up to the first error
+bool has_sorted_keys(std::string_view text);      // in all objects
 
 struct JsonStyle {
   enum class Numbers : uint8_t {

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "broker/schemas/formats/common/hashes.h"
+#include "broker/schemas/formats/common/input.h"
 #include "broker/schemas/formats/json/json_parser.h"
 
 namespace millrace::schemas {
@@ -22,6 +23,17 @@ class ParsedJsonSchema final : public Schema {
   std::string text(bool normalizes) const override { return normalizes ? printed({.sorts_keys = true}) : text_; }
   std::string identity(bool normalizes) const override { return printed({JsonStyle::Numbers::by_value, normalizes}); }
   std::vector<std::string> record_names() const override { return names_; }
+
+  size_t bytes() const override {
+    size_t sum = sizeof *this + text_.size() + bytes_of(names_);
+    for (const auto& type : graph_.types) {
+      sum += sizeof(JsonType) + sizeof(JsonConstraint) * type->constraints.capacity() +
+             sizeof(void*) * (type->children.capacity() + 4);
+      for (const JsonConstraint& one : type->constraints)
+        sum += bytes_of(one.names) + sizeof(void*) * (one.schemas.capacity() + 2);
+    }
+    return sum;
+  }
 
  private:
   // The document would take many times the memory of its text.

@@ -34,7 +34,7 @@ class ProtoChecker final : public Checker {
       if (!read.is_required()) continue;
       const Field* const written = counterpart(read, i, writer);
       if ((written == nullptr || !written->is_required()) && refuse())
-        report(read.name(), "only " + the_reader() + " requires " + named(read) + ".",
+        report(proto_name(read), "only " + the_reader() + " requires " + named(read) + ".",
                by_direction("Make the field optional.", "Keep the field required."));
     }
     for (int i = 0; i < reader.real_oneof_decl_count() && spend(1); ++i) check_oneof(*reader.oneof_decl(i), writer);
@@ -46,7 +46,12 @@ class ProtoChecker final : public Checker {
   }
 
   static std::string named(const Field& field) {
-    return "the field " + in_quotes(field.name()) + " (number " + std::to_string(field.number()) + ")";
+    return "the field " + in_quotes(proto_name(field)) + " (number " + std::to_string(field.number()) + ")";
+  }
+
+  static std::string_view name_in_package(const pb::Descriptor& message) {
+    const std::string& package = message.file()->package();
+    return std::string_view(message.full_name()).substr(package.empty() ? 0 : package.size() + 1);
   }
 
   void check_files(const pb::FileDescriptor& reader, const pb::FileDescriptor& writer) {
@@ -58,8 +63,7 @@ class ProtoChecker final : public Checker {
     }
     root_ = &writer;
     for (const pb::Descriptor* const written : proto_messages(writer)) {
-      const std::string_view name =
-          std::string_view(written->full_name()).substr(writer.package().empty() ? 0 : writer.package().size() + 1);
+      const std::string_view name = name_in_package(*written);
       const pb::Descriptor* const read = reader.pool()->FindMessageTypeByName(written->full_name());
       spend(4);
       if (read != nullptr && read->file() == &reader) {
@@ -103,10 +107,11 @@ class ProtoChecker final : public Checker {
     const Field::Type type = family(read.type());
     const bool is_message = type == Field::TYPE_MESSAGE || type == Field::TYPE_GROUP;
     if (type != family(written.type()) ||
-        (is_message && (read.is_map() != written.is_map() ||
-                        (!read.is_map() && read.message_type()->full_name() != written.message_type()->full_name())))) {
+        (is_message &&
+         (read.is_map() != written.is_map() ||
+          (!read.is_map() && name_in_package(*read.message_type()) != name_in_package(*written.message_type()))))) {
       if (refuse())
-        report(read.name(), contrast("the type of " + named(read), described(read), described(written)),
+        report(proto_name(read), contrast("the type of " + named(read), described(read), described(written)),
                "Keep the old type, and use a new number for the new one.");
       return;
     }
@@ -114,28 +119,29 @@ class ProtoChecker final : public Checker {
       check_labels(read, written, !is_message && type != Field::TYPE_STRING);
     // check_files() covers the schema's own messages.
     if (is_message && read.message_type() != written.message_type() &&
-        (read.is_map() || written.message_type()->file() != root_))
-      require({read.message_type(), written.message_type()}, read.name());
+        (read.is_map() || written.message_type()->file() != root_ ||
+         read.message_type()->file()->package() != root_->package()))
+      require({read.message_type(), written.message_type()}, proto_name(read));
   }
 
   void check_labels(const Field& read, const Field& written, bool is_number) {
     const std::string of_reader(proto_label(read)), of_writer(proto_label(written));
     const bool is_refused = is_number && !of_reader.empty() && !of_writer.empty();
     if (is_refused ? !refuse() : !written.is_repeated() || !warn()) return;
-    report(read.name(), contrast(named(read), of_reader.empty() ? "singular" : of_reader, of_writer),
+    report(proto_name(read), contrast(named(read), of_reader.empty() ? "singular" : of_reader, of_writer),
            is_refused ? "Keep the label, or use a new number."
                       : "A single field loses values of a repeated one, so prefer a new number.");
   }
 
   void check_dropped_field(const pb::Descriptor& reader, const Field& written) {
     if (written.is_required() && refuse())
-      report(written.name(), the_writer() + " requires " + named(written) + ", and " + the_reader() + " lacks it.",
+      report(proto_name(written), the_writer() + " requires " + named(written) + ", and " + the_reader() + " lacks it.",
              by_direction("Keep the field.", "Make the field optional."));
     const pb::OneofDescriptor* const oneof = written.real_containing_oneof();
     if (oneof == nullptr || !spend(steps_for(oneof->name())) || reader.FindOneofByName(oneof->name()) == nullptr ||
         !refuse())
       return;
-    report(written.name(),
+    report(proto_name(written),
            "the oneof " + in_quotes(oneof->name()) + " of " + the_reader() + " lacks " + named(written) + ".",
            by_direction("Keep the field, and mark it as deprecated.", "Add the field outside of the oneof."));
   }
@@ -149,8 +155,8 @@ class ProtoChecker final : public Checker {
         first = written;
       } else if ((first->containing_oneof() == nullptr || first->containing_oneof() != written->containing_oneof()) &&
                  refuse()) {
-        report(oneof.field(i)->name(),
-               the_writer() + " can set " + in_quotes(first->name()) + " and " + in_quotes(written->name()) +
+        report(proto_name(*oneof.field(i)),
+               the_writer() + " can set " + in_quotes(proto_name(*first)) + " and " + in_quotes(proto_name(*written)) +
                    " together, but " + the_reader() + " has both in the oneof " + in_quotes(oneof.name()) + ".",
                by_direction("Move at most one existing field into a new oneof.", "Keep the fields in their oneof."));
       }

@@ -12,6 +12,9 @@ namespace pb = google::protobuf;
 // built-in ones. Their types are not the generated ones, so recognize a well-known type by its full name.
 const pb::FileDescriptor& protobuf_file(const Schema& schema);
 
+// The name that the field has in a text. Use it instead of name(), which differs if the library would refuse it.
+std::string_view proto_name(const pb::FieldDescriptor& field);
+
 // The label that the field has in a text, or "".
 inline std::string_view proto_label(const pb::FieldDescriptor& field) {
   if (field.is_repeated()) return "repeated";

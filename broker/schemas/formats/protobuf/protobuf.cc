@@ -14,126 +14,168 @@
 namespace millrace::schemas {
 namespace {
 
+constexpr size_t kProtoPoolBytes = 4096, kProtoTokenBytes = 64;  // of the library's memory
+
+// The referenced files, which several schemas can share.
+struct ProtoImports {
+  pb::DescriptorPool pool{&built_in_protos()};
+  ProtoFileLimits limits;
+  std::string free_name = "default";
+};
+
+struct ProtoFile {
+  const pb::FileDescriptor* descriptor = nullptr;
+  bool was_descriptor = false;
+  std::string unresolved;  // the imports and options that it was built without
+};
+
+Status drop_missing_imports(pb::FileDescriptorProto& file, const pb::DescriptorPool& pool, std::string& unresolved) {
+  const std::vector<std::string> names(file.dependency().begin(), file.dependency().end());
+  const std::set<int> publics(file.public_dependency().begin(), file.public_dependency().end());
+  file.clear_dependency();
+  file.clear_public_dependency();
+  file.clear_weak_dependency();
+  Status status = ok();
+  for (size_t i = 0; i < names.size(); ++i) {
+    if (pool.FindFileByName(names[i]) != nullptr) {
+      if (publics.contains(static_cast<int>(i))) file.add_public_dependency(file.dependency_size());
+      file.add_dependency(names[i]);
+      continue;
+    }
+    unresolved += names[i];
+    if (status)
+      status = invalid_schema("the import " + in_quotes(names[i]) + " is neither built in nor among the references");
+  }
+  return status;
+}
+
+// Other registries do not resolve options, so producers leave out the imports that declare them.
+Result<ProtoFile> add_proto_file(const Source& source, pb::DescriptorPool& pool, ProtoFileLimits& limits,
+                                 Strictness strictness) {
+  pb::Arena arena;
+  pb::FileDescriptorProto& file = *pb::Arena::CreateMessage<pb::FileDescriptorProto>(&arena);
+  ProtoFile added;
+  added.was_descriptor = read_proto_descriptor(source.text, file);
+  if (added.was_descriptor) {
+    // Its unresolved options are removed, because the pool would parse them without a limit on nesting.
+    added.unresolved = take_unresolved_options(file, /*all=*/true);
+    if (strictness == Strictness::fresh && !added.unresolved.empty())
+      return invalid_schema("the descriptor has uninterpreted options");
+  } else {
+    TRY(read_proto_text(source.text, file));
+    const bool has_meta = std::count(file.dependency().begin(), file.dependency().end(), kMetaProto) > 0;
+    if (!has_meta && source.name != kMetaProto && source.text.find("(confluent.") != std::string_view::npos)
+      file.add_dependency(std::string(kMetaProto));
+  }
+  file.set_name(std::string(source.name));
+  TRY(limits.add(file, source.text.size()));
+  const Status imported = drop_missing_imports(file, pool, added.unresolved);
+  if (strictness == Strictness::fresh) TRY(imported);
+  Result<const pb::FileDescriptor*> built = build_proto_file(file, pool);
+  if (const std::string custom = built ? "" : take_unresolved_options(file, /*all=*/false); !custom.empty()) {
+    added.unresolved += custom;
+    built = build_proto_file(file, pool);
+  }
+  if (!built) return imported ? built.error() : imported.error();
+  added.descriptor = *built;
+  return added;
+}
+
 class ParsedProtobuf final : public Schema {
  public:
-  Status load(std::string_view text, const std::vector<Source>& references, Strictness strictness) {
-    std::set<std::string> names{"google/protobuf/descriptor.proto"};  // Options must extend the built-in one.
-    for (const Source& source : references) {
-      if (names.emplace(source.name).second) TRY(within_reference(source, add(source, imports_, Strictness::stored)));
-    }
-    std::string name = "default";
-    while (names.contains(name)) name += '_';
-    given_ = text;
-    return add({name, text}, pool_, strictness);
+  explicit ParsedProtobuf(std::shared_ptr<const ProtoImports> imports) : imports_(std::move(imports)) {}
+
+  static Result<SchemaPointer> load(std::shared_ptr<const ProtoImports> imports, size_t imports_bytes,
+                                    std::string_view text, Strictness strictness) {
+    const auto schema = std::make_shared<ParsedProtobuf>(std::move(imports));
+    ProtoFileLimits limits = schema->imports_->limits;
+    TRY_ASSIGN(schema->own_, add_proto_file({schema->imports_->free_name, text}, schema->pool_, limits, strictness));
+    schema->given_ = text;
+    schema->bytes_ = imports_bytes + kProtoPoolBytes + bytes_for(text);
+    return SchemaPointer(schema);
+  }
+  static size_t bytes_for(std::string_view text) {
+    return 2 * text.size() + kProtoTokenBytes * count_proto_tokens(text);
   }
 
-  const pb::FileDescriptor& file() const { return *file_; }
+  const std::shared_ptr<const ProtoImports>& imports() const { return imports_; }
+  const pb::FileDescriptor& file() const { return *own_.descriptor; }
 
   Type type() const override { return Type::protobuf; }
 
   std::string text(bool normalizes) const override {
-    if ((!normalizes && !is_descriptor_) || !unresolved_.empty()) return given_;
-    const std::string printed = print_proto(*file_, {.normalizes = normalizes});
+    if ((!normalizes && !own_.was_descriptor) || !own_.unresolved.empty()) return given_;
+    const std::string printed = print_proto(file(), {.normalizes = normalizes});
     return means_the_same(printed, normalizes) ? printed : given_;
   }
 
   std::string identity(bool normalizes) const override {
-    return print_proto(*file_, {normalizes, true}) + to_hex(unresolved_);
+    return print_proto(file(), {normalizes, true}) + to_hex(own_.unresolved);
   }
 
   std::string serialized() const override {
     const pb::LogSilencer silence;
     pb::FileDescriptorProto copy;
-    file_->CopyTo(&copy);
-    file_->CopyJsonNameTo(&copy);
+    file().CopyTo(&copy);
+    file().CopyJsonNameTo(&copy);
+    restore_field_names(copy);
     return tls::to_base64(copy.SerializePartialAsString());
   }
 
   std::vector<std::string> record_names() const override {
     std::vector<std::string> names;
-    for (const pb::Descriptor* const message : proto_messages(*file_)) names.push_back(message->full_name());
+    for (const pb::Descriptor* const message : proto_messages(file())) names.push_back(message->full_name());
     return names;
   }
 
+  size_t bytes() const override { return bytes_; }
+
  private:
-  // Other registries do not resolve options, so a stored schema may lack the imports that declare them.
-  Status add(const Source& source, pb::DescriptorPool& pool, Strictness strictness) {
-    pb::Arena arena;
-    pb::FileDescriptorProto& file = *pb::Arena::CreateMessage<pb::FileDescriptorProto>(&arena);
-    is_descriptor_ = read_proto_descriptor(source.text, file);
-    if (!is_descriptor_) TRY(read_proto_text(source.text, file));
-    // A descriptor's unresolved options are removed, because the pool would parse them without a limit on nesting.
-    unresolved_ = is_descriptor_ ? take_unresolved_options(file, /*all=*/true) : "";
-    if (strictness == Strictness::fresh && !unresolved_.empty())
-      return invalid_schema("the descriptor has uninterpreted options");
-    file.set_name(std::string(source.name));
-    TRY(limits_.add(file, source.text.size()));
-    const Status imported = drop_missing_imports(file);
-    if (strictness == Strictness::fresh) TRY(imported);
-    Result<const pb::FileDescriptor*> built = build_proto_file(file, pool);
-    if (!built && strictness == Strictness::stored) {
-      const std::string custom = take_unresolved_options(file, /*all=*/false);
-      unresolved_ += custom;
-      if (!custom.empty()) built = build_proto_file(file, pool);
-    }
-    if (!built) return imported ? built.error() : imported.error();
-    file_ = *built;
-    return ok();
-  }
-
-  Status drop_missing_imports(pb::FileDescriptorProto& file) {
-    const std::vector<std::string> names(file.dependency().begin(), file.dependency().end());
-    const std::set<int> publics(file.public_dependency().begin(), file.public_dependency().end());
-    file.clear_dependency();
-    file.clear_public_dependency();
-    file.clear_weak_dependency();
-    Status status = ok();
-    for (size_t i = 0; i < names.size(); ++i) {
-      if (imports_.FindFileByName(names[i]) != nullptr) {
-        if (publics.contains(static_cast<int>(i))) file.add_public_dependency(file.dependency_size());
-        file.add_dependency(names[i]);
-        continue;
-      }
-      unresolved_ += names[i];
-      if (status)
-        status = invalid_schema("the import " + in_quotes(names[i]) + " is neither built in nor among the references");
-    }
-    return status;
-  }
-
   // A descriptor can say things that a text cannot, and sorting the fields would move the messages of groups.
   bool means_the_same(const std::string& printed, bool normalizes) const {
     pb::FileDescriptorProto copy;
     if (printed.size() > kTextBytesMax || !read_proto_text(printed, copy)) return false;
-    copy.set_name(file_->name());
+    copy.set_name(file().name());
     if (!ProtoFileLimits().add(copy, printed.size())) return false;
-    pb::DescriptorPool pool(&imports_);
+    pb::DescriptorPool pool(&imports_->pool);
     const Result<const pb::FileDescriptor*> again = build_proto_file(copy, pool);
     if (!again || print_proto(**again, {normalizes, true}) != identity(normalizes)) return false;
-    const auto before = proto_messages(*file_), after = proto_messages(**again);
+    const auto before = proto_messages(file()), after = proto_messages(**again);
     return std::equal(before.begin(), before.end(), after.begin(), after.end(),
                       [](const pb::Descriptor* a, const pb::Descriptor* b) {
                         return a->index() == b->index() && a->name() == b->name();
                       });
   }
 
-  pb::DescriptorPool imports_{&built_in_protos()};
-  pb::DescriptorPool pool_{&imports_};
-  ProtoFileLimits limits_;
+  const std::shared_ptr<const ProtoImports> imports_;
+  pb::DescriptorPool pool_{&imports_->pool};
+  ProtoFile own_;
   std::string given_;
-  // These describe the file that was added last.
-  const pb::FileDescriptor* file_ = nullptr;
-  bool is_descriptor_ = false;
-  std::string unresolved_;  // the imports and options that it was built without
+  size_t bytes_ = 0;
 };
 
 }  // namespace
 
 Result<SchemaPointer> parse_protobuf(std::string_view text, const std::vector<Source>& references,
                                      Strictness strictness) {
-  const auto schema = std::make_shared<ParsedProtobuf>();
-  TRY(schema->load(text, references, strictness));
-  return SchemaPointer(schema);
+  static const auto* const none = new std::shared_ptr<const ProtoImports>(std::make_shared<ProtoImports>());
+  if (references.empty()) return ParsedProtobuf::load(*none, 0, text, strictness);
+  const auto imports = std::make_shared<ProtoImports>();
+  size_t bytes = kProtoPoolBytes;
+  std::set<std::string> names{"google/protobuf/descriptor.proto"};  // Options must extend the built-in one.
+  for (const Source& source : references) {
+    if (!names.emplace(source.name).second) continue;
+    const Result<ProtoFile> added = add_proto_file(source, imports->pool, imports->limits, Strictness::stored);
+    if (!added) return within_reference(source, added.error()).error();
+    bytes += ParsedProtobuf::bytes_for(source.text);
+  }
+  while (names.contains(imports->free_name)) imports->free_name += '_';
+  return ParsedProtobuf::load(imports, bytes, text, strictness);
+}
+
+Result<SchemaPointer> parse_protobuf_beside(const Schema& sibling, std::string_view text, Strictness strictness) {
+  ENSURE(sibling.type() == Type::protobuf);
+  return ParsedProtobuf::load(static_cast<const ParsedProtobuf&>(sibling).imports(), 0, text, strictness);
 }
 
 const pb::FileDescriptor& protobuf_file(const Schema& schema) {

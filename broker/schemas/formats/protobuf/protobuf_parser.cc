@@ -2,6 +2,7 @@
 
 #include <exception>
 #include <map>
+#include <set>
 
 #include <google/protobuf/compiler/parser.h>
 #include <google/protobuf/io/tokenizer.h>
@@ -82,7 +83,50 @@ void rename_map_entries(pb::DescriptorProto& message) {
   }
 }
 
+std::string twin_suffix(int number) { return "_0twin" + std::to_string(number); }
+
+std::string_view without_twin_suffix(std::string_view name, int number) {
+  if (name.empty() || name.back() < '0' || name.back() > '9') return name;
+  const std::string suffix = twin_suffix(number);
+  return name.ends_with(suffix) ? name.substr(0, name.size() - suffix.size()) : name;
+}
+
+// In proto3, the library refuses names that differ only in case and underscores, such as `id` and `_id`. Its later
+// releases and other registries accept them, so all but one of such twins get a suffix.
+void rename_twins(pb::DescriptorProto& message) {
+  std::set<std::string> names, folded_names;
+  for (const pb::FieldDescriptorProto& field : message.field()) {
+    if (!names.insert(field.name()).second) return;  // The library reports it.
+  }
+  // Maps come first, because their names must match those of their entry types.
+  for (const bool is_map : {true, false}) {
+    for (pb::FieldDescriptorProto& field : *message.mutable_field()) {
+      if (field.type_name().ends_with("Entry") != is_map) continue;
+      std::string folded = to_lower(field.name());
+      std::erase(folded, '_');
+      if (folded_names.insert(std::move(folded)).second) continue;
+      if (!field.has_json_name()) field.set_json_name(proto_camel_case(field.name()));
+      *field.mutable_name() += twin_suffix(field.number());
+    }
+  }
+  for (pb::DescriptorProto& nested : *message.mutable_nested_type()) rename_twins(nested);
+}
+
+void restore_twins(pb::DescriptorProto& message) {
+  for (pb::FieldDescriptorProto& field : *message.mutable_field())
+    field.mutable_name()->resize(without_twin_suffix(field.name(), field.number()).size());
+  for (pb::DescriptorProto& nested : *message.mutable_nested_type()) restore_twins(nested);
+}
+
 }  // namespace
+
+std::string_view proto_name(const pb::FieldDescriptor& field) {
+  return without_twin_suffix(field.name(), field.number());
+}
+
+void restore_field_names(pb::FileDescriptorProto& file) {
+  for (pb::DescriptorProto& message : *file.mutable_message_type()) restore_twins(message);
+}
 
 std::string proto_camel_case(std::string_view name) {
   std::string result;
@@ -120,7 +164,10 @@ Status read_proto_text(std::string_view text, pb::FileDescriptorProto& file) {
 Result<const pb::FileDescriptor*> build_proto_file(pb::FileDescriptorProto& file, pb::DescriptorPool& pool) {
   if (file.syntax() == "editions") return no_editions();
   file.clear_source_code_info();
-  for (pb::DescriptorProto& message : *file.mutable_message_type()) rename_map_entries(message);
+  for (pb::DescriptorProto& message : *file.mutable_message_type()) {
+    rename_map_entries(message);
+    if (file.syntax() == "proto3") rename_twins(message);
+  }
   const pb::LogSilencer silence;
   ProtoErrors errors;
   try {

@@ -16,6 +16,12 @@ Status read_proto_text(std::string_view text, pb::FileDescriptorProto& file);
 // Repairs what other programs spell differently, and adds the file to the pool. It must be within ProtoFileLimits.
 Result<const pb::FileDescriptor*> build_proto_file(pb::FileDescriptorProto& file, pb::DescriptorPool& pool);
 
+// Takes back what build_proto_file() has done to the names of fields.
+void restore_field_names(pb::FileDescriptorProto& file);
+
+// It declares the options `confluent.field_meta` and its kin. Whether a text imports it makes no difference.
+inline constexpr std::string_view kMetaProto = "confluent/meta.proto";
+
 // The files that a schema may import without a reference.
 const pb::DescriptorPool& built_in_protos();
 

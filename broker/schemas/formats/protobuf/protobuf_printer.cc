@@ -69,6 +69,7 @@ class ProtoPrinter {
     std::vector<std::string> imports;
     for (const bool is_public : {false, true}) {
       for (int i = 0; i < file_.dependency_count(); ++i) {
+        if (style_.is_identity && !is_public && file_.dependency(i)->name() == kMetaProto) continue;
         if (publics.contains(file_.dependency(i)) == is_public)
           imports.push_back((is_public ? "import public " : "import ") + literal(file_.dependency(i)->name()));
       }
@@ -173,7 +174,7 @@ class ProtoPrinter {
 
   std::string field_options(const Field& field) {
     std::vector<std::string> options = options_.assignments(field.options());
-    if (field.has_json_name() && field.json_name() != proto_camel_case(field.name()))
+    if (field.has_json_name() && field.json_name() != proto_camel_case(proto_name(field)))
       options.push_back("json_name = " + literal(field.json_name()));
     if (field.has_default_value()) {
       pb::FieldDescriptorProto copy;
@@ -193,7 +194,8 @@ class ProtoPrinter {
                   ";");
     std::string label(proto_label(field));
     if (!label.empty()) label += ' ';
-    if (!defined_by_fields_.contains(&field)) return line(label + type_name(field) + " " + field.name() + tail + ";");
+    if (!defined_by_fields_.contains(&field))
+      return line(label + type_name(field) + " " + std::string(proto_name(field)) + tail + ";");
     open(label + "group " + type->name() + tail);
     print_body(*type);
   }

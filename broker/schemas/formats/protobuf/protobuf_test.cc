@@ -86,6 +86,37 @@ TEST_F(ProtobufFormat, StoredSchemasMayHaveUnknownOptionsButNoUnknownTypes) {
   EXPECT_THAT(refusal(head + "1]; optional Rule r = 2; }"), HasSubstr("the import 'rules.proto'"));
 }
 
+TEST_F(ProtobufFormat, OptionsNeedNoImport) {
+  const std::string body =
+      "message A { int32 a = 1 [(confluent.field_meta) = { params: [{ key: 'scale', value: '2' }] }]; }";
+  const std::string bare = "syntax = 'proto3'; " + body;
+  EXPECT_EQ(equality(bare, "syntax = 'proto3'; import 'confluent/meta.proto'; " + body), "always");
+  EXPECT_EQ(equality(bare, parsed(bare)->serialized()), "always");
+  EXPECT_EQ(equality(order("bool a = 1 [(unknown) = 1];"), order("bool a = 1 [(unknown) = 2];")), "never");
+}
+
+TEST_F(ProtobufFormat, FieldNamesMayDifferOnlyInUnderscores) {
+  const std::string text = order("optional string id = 1; string _id = 2; bool ab = 3; map<int32, bool> a_b = 4;");
+  EXPECT_EQ(equality(text, parsed(text)->serialized()), "always");
+  EXPECT_THAT(parsed(text)->text(true), HasSubstr(" _id = 2;\n  bool ab = 3;"));
+  EXPECT_THAT(*tls::from_base64(parsed(text)->serialized()), ::testing::Not(HasSubstr("twin")));
+  EXPECT_EQ(equality(order("bool id = 1; bool _id = 2;"), order("bool _id = 2; bool id = 1;")), "normalized");
+  EXPECT_THAT(findings(text, order("string id = 1; bool _id = 2;")),
+              HasSubstr("Order._id: The type of the field '_id'"));
+  expect_refusals({{order("bool a = 1; bool a = 2;"), "already defined"},
+                   {order("bool a = 1; bool _a = 2; bool _a = 3;"), "already defined"}});
+}
+
+TEST_F(ProtobufFormat, AnImportedMessageMayMoveToAnotherPackage) {
+  const auto schema = [&](const std::string& package, const std::string& type) {
+    const std::string money = "package " + package + "; message Money { optional " + type + " cents = 1; }";
+    return parse(type_, "import 'm'; message A { optional " + package + ".Money m = 1; }", {{"m", money}}, strictness_)
+        .value();
+  };
+  EXPECT_EQ(findings(*schema("billing", "int64"), *schema("common", "int64")), "");
+  EXPECT_THAT(findings(*schema("billing", "int64"), *schema("common", "string")), HasSubstr("A.m.cents: The type"));
+}
+
 TEST_F(ProtobufFormat, RefusesInvalidAndExcessiveSchemas) {
   expect_refusals({{"message A {\n optional int32 a 1; }", "in line 2, column 19"},
                    {order("Money m = 1;"), "at shop.Order.m: \"Money\" is not defined"},

@@ -1,8 +1,11 @@
+#include <algorithm>
+
 #include "broker/base/numbers.h"
 #include "broker/base/strings.h"
 #include "broker/schemas/formats/common/hashes.h"
 #include "broker/schemas/formats/protobuf/protobuf.h"
 #include "broker/schemas/formats/protobuf/protobuf_parser.h"
+#include "broker/tls/base64.h"
 
 // The sketch is a sum over the parts of the package, the names of messages, and the names and numbers of fields and
 // enum values. It leaves out whatever could belong to the entry type of a map, which a text need not spell out.
@@ -46,6 +49,18 @@ class ProtoTextSketcher {
       }
     }
     return sum_;
+  }
+
+  // The parser keeps the whole path to each element, so deeply nested tokens count several times.
+  size_t count_tokens() {
+    constexpr size_t kLevelsOfAToken = 8;
+    size_t count = 0, depth = 0;
+    for (std::string_view token = next(); !token.empty(); token = next()) {
+      if (token[0] == '}' && depth > 0) --depth;
+      count += 1 + std::min(depth, 8 * kLevelsOfAToken) / kLevelsOfAToken;
+      if (token[0] == '{') ++depth;
+    }
+    return count;
   }
 
  private:
@@ -121,6 +136,15 @@ class ProtoTextSketcher {
 };
 
 }  // namespace
+
+size_t count_proto_tokens(std::string_view text) {
+  const std::optional<std::string> bytes =
+      text.find(';') == std::string_view::npos ? tls::from_base64(text) : std::nullopt;
+  if (!bytes) return ProtoTextSketcher(text).count_tokens();
+  // In a descriptor, each element has a tag, a length or a number below 32, or else 32 bytes.
+  const auto small = std::count_if(bytes->begin(), bytes->end(), [](char c) { return static_cast<uint8_t>(c) < 32; });
+  return static_cast<size_t>(small) + bytes->size() / 32;
+}
 
 uint64_t sketch_protobuf(std::string_view text) {
   pb::FileDescriptorProto file;
