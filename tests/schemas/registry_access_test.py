@@ -67,6 +67,18 @@ class Access(security_test.SecureTest):
             self.audit(event="administration", user="paul", resource="shop.t", detail=detail)
         self.audit(event="denied", user="paul", resource="bank.t")
 
+    def test_a_tenant_can_fill_only_its_share(self):
+        self.open({"millrace.schemas.max.bytes": 100_000})
+        admin, paul = self.client(basic("admin", "admin pass")), self.client(basic("paul", "paul pass"))
+        self.admin.allow(acl("paul", "ALL", "TOPIC", "shop.", prefixed=True))
+        answers = [paul.offer(f"shop.{number}", record("R", doc=str(number) * 9000)) for number in range(3)]
+        self.assertEqual([code for code, _ in answers], [200, 200, 42205])
+        self.assertIn("User paul has reached a quarter", answers[2][1]["message"])
+        admin.register("bank", record("R", doc="b" * 30_000))
+        for number in range(2):
+            paul.purge(f"shop.{number}")
+        paul.register("shop.2", record("R", doc="2" * 9000))
+
 
 if __name__ == "__main__":
     unittest.main()

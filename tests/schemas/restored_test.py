@@ -17,10 +17,14 @@ class Restores(BackupTest):
     def assert_continues(self, rest):
         until(lambda: rest.code("GET", "/schemas/ids/1") // 100 != 500, "the registry is available")
         self.assertEqual(rest.get("/schemas/ids/1")["schema"], record("Order"))
-        self.assertEqual(rest.register("new", record("New")), 100_002)
+        first = rest.register("new", record("New"))
+        self.assertGreater(first, 100_001)
+        self.assertNotIn(first, self.ids, "an earlier restore of the same backup has given out this ID")
+        self.ids.append(first)
         self.independent()  # A cluster that is destroyed earlier leaves its pin.
 
     def test_the_schemas_return_with_a_cluster_as_a_topic_and_from_the_trash(self):
+        self.ids = []
         self.prepare()
         rest, kafka, order = self.open(), Kafka(self.cluster.bootstrap), b"\0\0\0\0\1\0"
         rest.register("orders-value", record("Order"))

@@ -15,7 +15,8 @@ void add_schemas(Page& page, const std::optional<schemas::RegistryMetrics>& regi
     if (registry) page.count(value, {});
   };
   gauge("millrace_schemas_available",
-        "1 if this broker's schema registry has caught up with the leader of _schemas, otherwise 0.",
+        "1 if this broker's schema registry has caught up with the leader of _schemas and can store a new schema, "
+        "otherwise 0.",
         values.is_available ? 1 : 0);
   gauge("millrace_schemas_stored", "Schemas in the registry, including soft-deleted ones.", values.schemas);
   gauge("millrace_schemas_subjects", "Subjects in the registry, including soft-deleted ones.", values.subjects);

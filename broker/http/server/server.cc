@@ -138,8 +138,8 @@ class Server::Connection : public std::enable_shared_from_this<Connection> {
     return options_.explain ? options_.explain(status) : ServerResponse{.status = status};
   }
 
-  // Sets the size of the body that the connection holds. Unfinished requests make room for it, because a client needs
-  // no login to send those. Returns false if it still does not fit.
+  // Sets the size of the body that the connection holds. Stalled transfers make room for it, because a client could
+  // otherwise keep all of it by not sending or not reading. Returns false if it still does not fit.
   bool reserve(size_t bytes) {
     size_t& total = server_.large_bodies_bytes_;
     total -= std::exchange(reserved_bytes_, 0);
@@ -147,7 +147,7 @@ class Server::Connection : public std::enable_shared_from_this<Connection> {
     while (bytes > options_.limits.large_bodies_bytes_max - total) {
       Connections& all = server_.by_activity_;
       const auto slowest = std::find_if(all.begin(), all.end(), [](const auto& one) {
-        return one->phase_ == Phase::body && one->reserved_bytes_ > 0;
+        return (one->phase_ == Phase::body || one->phase_ == Phase::response) && one->reserved_bytes_ > 0;
       });
       if (slowest == all.end()) return false;
       (*slowest)->close();

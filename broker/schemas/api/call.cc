@@ -23,6 +23,13 @@ RestResponse refusal(Code code, std::string_view message) {
   return {number < 1000 ? number : number / 100, out.finish()};
 }
 
+bool Call::pauses() {
+  constexpr int64_t kStepsOfATurn = 1'000'000;
+  if (!pause_at) pause_at = progress.steps_left - kStepsOfATurn;
+  is_paused = is_paused || (progress.steps_left < *pause_at && progress.steps_left > 0);
+  return is_paused;
+}
+
 Error Call::fail(Code why, std::string message) {
   code = why;
   return {Errc::invalid_argument, std::move(message)};
@@ -54,10 +61,24 @@ bool Call::flag(std::string_view name) const { return equal_ignoring_case(parame
 Result<JsonNode> Call::json_body() {
   constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
   if (!is_utf8(body)) return fail(Code::bad_request, "The request's body is not UTF-8 text.");
+  if (body.size() > kElementsMax && count_json_values(body) > kElementsMax / 2) {
+    return fail(Code::request_too_large,
+                "The request's body has more than " + std::to_string(kElementsMax / 2) + " JSON values.");
+  }
   Result<JsonNode> json = parse_json_node(body.substr(body.starts_with(kByteOrderMark) ? kByteOrderMark.size() : 0));
   if (!json) return fail(Code::bad_request, "The request's body cannot be read: " + json.error().context);
   if (!json->is_object()) return fail(Code::bad_request, "The request's body must be a JSON object.");
   return json;
+}
+
+std::vector<std::string> Call::subject_in_all_contexts() const {
+  std::vector<std::string> found{subject()};
+  if (!context_of(found.front()).empty() || parameter("otherContexts") == "false") return found;
+  for (const auto& [context, id] : store.highest_ids()) {
+    if (std::string other = context + found.front(); !context.empty() && !store.versions(other).empty())
+      found.push_back(std::move(other));
+  }
+  return found;
 }
 
 Result<int32_t> Call::version() {
@@ -140,11 +161,22 @@ Status Call::check_name(std::string_view scope) {
 }
 
 Status Call::check_room() {
-  size_t bytes = store.bytes();
-  for (const NewRecord& record : records) bytes += record.value ? record.value->size() : 0;
-  if (bytes <= store_bytes_max) return ok();
-  return fail(Code::not_permitted, "The registry has reached its limit of " + std::to_string(store_bytes_max) +
-                                       " bytes. Delete schemas permanently, or raise millrace.schemas.max.bytes.");
+  constexpr size_t kShares = 4;
+  size_t added = 0;
+  for (const NewRecord& record : records) added += record.value ? record.value->size() : 0;
+  const std::string remedy = " bytes. Delete schemas permanently, or raise millrace.schemas.max.bytes.";
+  if (store.bytes() + added > store_bytes_max)
+    return fail(Code::not_permitted,
+                "The registry has reached its limit of " + std::to_string(store_bytes_max) + remedy);
+  if (access.has(need_for(Operation::alter_configs, ""))) return ok();
+  const size_t own = store.bytes_of(user), of_others = store.bytes() - std::min(own, store.bytes());
+  if (const size_t share = (store_bytes_max - of_others) / kShares; own + added > share) {
+    return fail(Code::not_permitted, "User " + std::string(user) +
+                                         " has reached a quarter of the room that other users leave in the registry, " +
+                                         std::to_string(share) + remedy);
+  }
+  for (NewRecord& record : records) record.owner = user;
+  return ok();
 }
 
 security::Need need_for(Operation operation, std::string_view scope) {

@@ -2,6 +2,7 @@
 
 #include <string>
 #include <string_view>
+#include <unordered_set>
 #include <vector>
 
 #include "broker/schemas/api/routes.h"
@@ -16,6 +17,17 @@ inline constexpr int32_t kLatest = -1;
 inline constexpr size_t kSubjectBytesMax = 1024;  // also of the name of a reference
 inline constexpr std::string_view kGlobalContext = ":.__GLOBAL:";
 
+// A request that has much to parse and compare pauses, so that others get their turn, and then begins again. This is
+// what it keeps. The other results of its work stay in the entries.
+struct Progress {
+  int64_t steps_left = 10 * kComparisonStepsMax;
+  size_t next_context = 1;                    // of a look-up
+  std::unordered_set<uint64_t> unreadable{};  // serials
+  std::string basis{};                        // all that the following depend on
+  std::unordered_set<uint64_t> compatible{};  // serials
+  std::vector<std::string> warnings{};
+};
+
 // One request against one state of the store. It does no I/O, and leaves its changes in `records`.
 struct Call {
   const Route& route;
@@ -25,6 +37,8 @@ struct Call {
   std::string_view body{};
   size_t store_bytes_max = SIZE_MAX;
   bool only_probes = false;  // A request that would write ends with would_block before its expensive checks.
+  std::string_view user{}, cluster_id{};
+  Progress progress{};
 
   std::vector<NewRecord> records{};
   Operation needed = Operation::write;  // with `changed`, the permission that has allowed the records
@@ -32,8 +46,11 @@ struct Call {
   std::string summary{};                // of the records, for the audit log
   bool is_guess = false;                // The response might differ if the store had more schemas.
   Code code = Code::bad_request;        // of the latest fail()
-  int64_t steps_left = kComparisonStepsMax;
+  bool is_paused = false;               // The response and the records mean nothing.
+  std::optional<int64_t> pause_at{};    // steps
 
+  // Call it before the work on each stored schema, and leave that out if it returns true. The first time it does not.
+  bool pauses();
   Error fail(Code why, std::string message);
   Error fail_for_schema(const Error& of_parser);
   Error no_subject(std::string_view subject);
@@ -43,6 +60,8 @@ struct Call {
   bool flag(std::string_view name) const;
   Result<JsonNode> json_body();
   std::string subject() const { return store.resolve(route.subject); }
+  // The subject, and those that answer for it if it lacks a version: the same name in the other contexts.
+  std::vector<std::string> subject_in_all_contexts() const;
   Result<int32_t> version();  // of the path; may be kLatest
   Result<const Versions::value_type*> find_version(std::string_view subject, int32_t number, bool with_deleted);
 
@@ -52,7 +71,7 @@ struct Call {
   std::string mode(std::string_view scope) const;
   Status check_writable(std::string_view scope);
   Status check_name(std::string_view scope);
-  Status check_room();  // for `records`
+  Status check_room();  // for `records`, which it gives their owner
 
   bool may_list(std::string_view subject) const;
   bool may_read(std::string_view subject) const;
@@ -72,6 +91,7 @@ Result<std::string> describe_version(Call& call, std::string_view subject, int32
 
 // The handlers return the body of their response.
 Handler get_root, get_types, get_contexts, get_subjects, get_versions, get_version, get_version_text, get_referrers;
+Handler get_version_with_metadata, get_cluster_ids, get_server_version, get_deployment;
 Handler get_schemas, get_schema, get_schema_text, get_schema_subjects, get_schema_versions, get_schema_ids;
 Handler register_version, look_up_version, check_compatibility;
 Handler delete_subject, delete_version, delete_context;

@@ -15,7 +15,10 @@ class Candidate {
   // Reads the request and parses its schema. A text that does not parse is no error here, because it may be stored.
   Status read(const JsonNode& request);
   bool is_parsed() const { return schema_.has_value(); }
-  Status check_valid();  // by the rules for new schemas
+  // Applies the rules for new schemas, unless the subject already has a version that breaks them.
+  Status check_valid();
+  // Changes a valid schema into the form in which it is stored, if that is sure to mean the same.
+  void take_stored_form();
 
   // The newest equal version of the subject, or null. Metadata and rules count only if the candidate has them.
   const Versions::value_type* find_version(bool with_deleted);
@@ -26,14 +29,16 @@ class Candidate {
 
   const std::string& subject() const { return subject_; }
   const Schema& schema() const { return **schema_; }  // after check_valid()
-  Definition printed() const;                         // likewise
 
   Definition definition;
 
  private:
   Status pin_references();
+  bool may_be_invalid();
   bool has_contract_of(const Entry& entry, bool is_optional);
+  bool has_identity_of(const Entry& entry, bool normalizes, bool expands);
   bool has_schema_of(const Entry& entry, bool normalizes);
+  bool is_like(const Entry& entry);
   bool is_expansion_of(const Entry& entry);
 
   Call& call_;
@@ -42,9 +47,8 @@ class Candidate {
   Result<SchemaPointer> schema_ = Errc::malformed;
   Status validity_ = ok();
   uint64_t sketch_ = 0;
-  std::array<std::string, 2> identities_;  // without and with normalization
-  std::array<size_t, 2> hashes_{};
-  int64_t steps_left_ = kComparisonStepsMax / 4;  // The search must not use up the steps of the compatibility check.
+  std::array<Uuid, 2> identities_;  // digests, without and with normalization; zero: not needed yet
+  int64_t contract_bytes_left_ = kComparisonStepsMax / 4;
 };
 
 }  // namespace millrace::schemas

@@ -88,6 +88,7 @@ Result<std::string> delete_version(Call& call) {
     remove_for_good(call, subject, {number});
   } else {
     call.records.push_back(version_record(subject, number, *version.entry, /*is_deleted=*/true));
+    if (version.owner != nullptr) call.records.back().owner = *version.owner;
   }
   call.summary += name;
   return std::to_string(number);

@@ -3,32 +3,10 @@
 
 #include <gtest/gtest.h>
 
-#include "broker/schemas/api/call.h"
+#include "broker/schemas/api/api_test_support.h"
 
 namespace millrace::schemas {
 namespace {
-
-// A store with its log.
-struct LoggedStore {
-  Store store;
-  ParsedSchemas parsed{store};
-  std::vector<NewRecord> log;
-
-  void append(const NewRecord& record) {
-    log.push_back(record);
-    EXPECT_TRUE(store.apply(decode_record(record.key, record.value, 0, kNoTimestamp).value().value()));
-  }
-  RestResponse send(const RestRequest& request) {
-    const Route route = route_of(request);
-    const security::Access access;
-    Call call{route, access, store, &parsed, request.body};
-    RestResponse response = call.response_for(route.handler(call));
-    if (response.status != 200) return response;
-    for (const NewRecord& record : call.records) append(record);
-    return response;
-  }
-  std::string listing() { return send({"GET", "/schemas", "subjectPrefix=:*:&deleted=true", ""}).body; }
-};
 
 RestRequest random_request(std::mt19937& random) {
   const auto pick = [&](std::initializer_list<const char*> all) {

@@ -1,4 +1,5 @@
 // The requests that list and return stored schemas.
+#include <algorithm>
 #include <set>
 
 #include "broker/base/numbers.h"
@@ -66,11 +67,38 @@ std::string_view context_name(std::string_view prefix) {
 Result<std::string> formatted_text(Call& call, const Entry& entry) {
   constexpr size_t kQuickBytesMax = size_t{64} << 10;  // A network thread holds the mutex that Produce needs.
   if (call.parsed == nullptr && entry.definition.bytes() > kQuickBytesMax) return Errc::would_block;
-  if (entry.definition.type != Type::protobuf || call.parameter("format") != "serialized") return entry.definition.text;
+  const Definition& stored = entry.definition;
+  const bool serializes = stored.type == Type::protobuf && call.parameter("format") == "serialized";
+  const bool resolves =
+      stored.type == Type::avro && !stored.references.empty() && call.parameter("format") == "resolved";
+  if (!serializes && !resolves) return stored.text;
   if (call.parsed == nullptr) return Errc::would_block;
-  const Result<SchemaPointer> schema = call.parsed->of(entry, call.steps_left);
+  const Result<SchemaPointer> schema = call.parsed->of(entry, call.progress.steps_left);
   if (!schema) return call.fail_for_schema(schema.error());
-  return (*schema)->serialized();
+  std::string text = serializes ? (*schema)->serialized() : (*schema)->expanded_text();
+  if (text.empty()) return call.fail(Code::schema_too_large, "The resolved schema is nested too deeply.");
+  return text;
+}
+
+void write_entry(const Call& call, const Entry& entry, std::string_view text, JsonObject& out) {
+  const Definition& stored = entry.definition;
+  if (entry.context.empty() || call.parameter("referenceFormat") != "qualified")
+    return write_definition(stored, text, out);
+  Definition shown{stored.type, "", stored.references, stored.metadata, stored.rule_set};
+  for (Reference& one : shown.references) {
+    if (!one.subject.starts_with(":.")) one.subject.insert(0, entry.context);
+  }
+  write_definition(shown, text, out);
+}
+
+bool has_rule_of_type(const Definition& definition, std::string_view type) {
+  const JsonNode rule_set = object_of(definition.rule_set);
+  for (const JsonNode& list : rule_set.items) {
+    for (const JsonNode& rule : list.items) {
+      if (scalar_in(rule, "type") == type) return true;
+    }
+  }
+  return false;
 }
 
 // An unqualified subject is tried in the default context, and then in the others. After that the ID alone counts.
@@ -112,12 +140,19 @@ Result<const Entry*> requested_entry(Call& call) {
                    "Reading schema " + name + " needs READ or WRITE on a topic whose subject uses it.");
 }
 
-Result<const Versions::value_type*> requested_version(Call& call, const std::string& subject) {
+// Sets `subject` to the one that has the version.
+Result<const Versions::value_type*> requested_version(Call& call, std::string& subject) {
   TRY_ASSIGN(const int32_t number, call.version());
+  const std::vector<std::string> subjects = call.subject_in_all_contexts();
+  const auto has_it = std::find_if(subjects.begin(), subjects.end(), [&](const std::string& one) {
+    return call.find_version(one, number, call.flag("deleted")).has_value();
+  });
+  subject = has_it == subjects.end() ? subjects.front() : *has_it;
+  call.is_guess = subject != subjects.front();
   if (!call.may_read(subject)) {
     bool is_referenced = false;
     for (const Entry* one : call.store.referrers(subject, number)) is_referenced = is_referenced || call.may_read(*one);
-    if (!is_referenced) TRY(call.require_read(subject));
+    if (!is_referenced) TRY(call.require_read(subjects.front()));
   }
   return call.find_version(subject, number, call.flag("deleted"));
 }
@@ -145,12 +180,25 @@ Result<std::string> describe_version(Call& call, std::string_view subject, int32
   TRY_ASSIGN(const std::string text, formatted_text(call, entry));
   JsonObject out;
   out.text("subject", subject).number("version", number).number("id", entry.id).text("guid", guid_text(entry.guid));
-  write_definition(entry.definition, text, out);
+  write_entry(call, entry, text, out);
   if (version.time != kNoTimestamp) out.number("ts", version.time);
   return out.flag("deleted", version.is_deleted).finish();
 }
 
 Result<std::string> get_root(Call& /*call*/) { return std::string("{}"); }
+
+Result<std::string> get_cluster_ids(Call& call) {
+  JsonObject clusters;
+  clusters.text("kafka-cluster", call.cluster_id).text("schema-registry-cluster", "schema-registry");
+  const std::string scope = JsonObject().json("path", "[]").json("clusters", clusters.finish()).finish();
+  return JsonObject().json("scope", scope).text("id", "").finish();
+}
+
+Result<std::string> get_server_version(Call& /*call*/) {
+  return JsonObject().text("version", MILLRACE_VERSION).text("commitId", "millrace").finish();
+}
+
+Result<std::string> get_deployment(Call& /*call*/) { return std::string(R"({"attributes":[]})"); }
 
 Result<std::string> get_types(Call& /*call*/) { return std::string(R"(["JSON","PROTOBUF","AVRO"])"); }
 
@@ -182,23 +230,46 @@ Result<std::string> get_versions(Call& call) {
   const std::string subject = call.subject();
   TRY(call.require(Operation::describe, subject));
   const DeletionFilter filter(call);
-  TRY(call.find_version(subject, kLatest, filter.deleted));
+  const bool negates = call.flag("deletedAsNegative");
+  TRY(call.find_version(subject, kLatest, filter.deleted || negates));
   ListPage page(call);
   for (const auto& [number, version] : call.store.versions(subject)) {
-    if (filter.shows(version.is_deleted)) page.add(std::to_string(number));
+    if (negates || filter.shows(version.is_deleted))
+      page.add(std::to_string(negates && version.is_deleted ? -number : number));
   }
   return page.finish();
 }
 
 Result<std::string> get_version(Call& call) {
-  const std::string subject = call.subject();
+  std::string subject;
   TRY_ASSIGN(const auto* const found, requested_version(call, subject));
   return describe_version(call, subject, found->first, found->second);
 }
 
 Result<std::string> get_version_text(Call& call) {
-  TRY_ASSIGN(const auto* const found, requested_version(call, call.subject()));
+  std::string subject;
+  TRY_ASSIGN(const auto* const found, requested_version(call, subject));
   return formatted_text(call, *found->second.entry);
+}
+
+Result<std::string> get_version_with_metadata(Call& call) {
+  const std::string subject = call.subject();
+  TRY(call.require_read(subject));
+  TRY(call.find_version(subject, kLatest, call.flag("deleted")));
+  std::vector<std::string_view> keys, values;
+  for (const auto& [name, value] : call.route.parameters) {
+    if (name == "key" || name == "value") (name == "key" ? keys : values).push_back(value);
+  }
+  const Versions& versions = call.store.versions(subject);
+  for (auto at = versions.rbegin(); at != versions.rend(); ++at) {
+    const JsonNode metadata = object_of(at->second.entry->definition.metadata);
+    const JsonNode* const properties = member(metadata, "properties");
+    bool matches = properties != nullptr && (!at->second.is_deleted || call.flag("deleted"));
+    for (size_t i = 0; matches && i < std::min(keys.size(), values.size()); ++i)
+      matches = member(*properties, keys[i]) != nullptr && scalar_in(*properties, keys[i]) == values[i];
+    if (matches) return describe_version(call, subject, at->first, at->second);
+  }
+  return call.fail(Code::no_schema, "Schema not found");
 }
 
 Result<std::string> get_referrers(Call& call) {
@@ -221,13 +292,19 @@ Result<std::string> get_referrers(Call& call) {
 Result<std::string> get_schemas(Call& call) {
   const DeletionFilter filter(call);
   const bool latest_only = call.flag("latestOnly");
+  const std::string_view rule_type = call.parameter("ruleType");
+  const int64_t steps_min = call.progress.steps_left - kComparisonStepsMax;  // for a format that needs parsing
   ListPage page(call);
   for (const auto* subject : selected_subjects(call, "")) {
     if (page.is_full()) break;
     if (!call.may_read(subject->first)) continue;
     const auto* const latest = latest_of(subject->second, filter.deleted);
     for (const auto& one : subject->second) {
-      if (!filter.shows(one.second.is_deleted) || (latest_only && &one != latest) || page.skips()) continue;
+      if (!filter.shows(one.second.is_deleted) || (latest_only && &one != latest)) continue;
+      if ((!rule_type.empty() && !has_rule_of_type(one.second.entry->definition, rule_type)) || page.skips()) continue;
+      if (call.progress.steps_left < steps_min)
+        return call.fail(Code::bad_request,
+                         "The list takes too long. Request it in pages with the parameters offset and limit.");
       TRY_ASSIGN(const std::string json, describe_version(call, subject->first, one.first, one.second));
       page.add(json);
     }
@@ -247,7 +324,7 @@ Result<std::string> get_schema(Call& call) {
     out.text("subject", subject).number("version", version).number("id", entry->id);
   }
   if (call.flag("fetchMaxId")) out.number("maxId", call.store.highest_id(entry->context));
-  write_definition(entry->definition, text, out);
+  write_entry(call, *entry, text, out);
   call.is_guess = call.is_guess || call.flag("fetchMaxId");
   return out.finish();
 }

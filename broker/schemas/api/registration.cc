@@ -35,33 +35,51 @@ Result<std::vector<Finding>> findings_for(Call& call, const Schema& fresh, const
     return std::vector<Finding>{
         {"", "The old schema has the type " + std::string(name_of(entry.definition.type)) + ".", remedy}};
   }
-  const Result<SchemaPointer> old = call.parsed->of(entry, call.steps_left);
-  if (!old && call.steps_left <= 0) return old.error();
+  int64_t& steps_left = call.progress.steps_left;
+  const Result<SchemaPointer> old = call.parsed->of(entry, steps_left);
+  if (!old && steps_left <= 0) return old.error();
   if (!old) return std::vector<Finding>{{"", "The old schema is invalid: " + old.error().context + ".", remedy}};
-  return how.reader_is_new ? compare(fresh, **old, how, call.steps_left) : compare(**old, fresh, how, call.steps_left);
+  if (steps_left <= 0) return Error{Errc::message_too_large, "one request cannot parse and compare so many schemas"};
+  int64_t steps = kComparisonStepsMax;
+  auto findings = how.reader_is_new ? compare(fresh, **old, how, steps) : compare(**old, fresh, how, steps);
+  steps_left -= kComparisonStepsMax - steps;
+  return findings;
 }
 
 // Stops at the first incompatible version.
 Result<Verdict> judge_candidate(Call& call, const Candidate& candidate, const EarlierVersions& earlier) {
-  const std::string level = call.level(candidate.subject());
-  const bool is_lenient = call.setting(Key::Kind::config, candidate.subject(), "compatibilityPolicy").text == "LENIENT";
+  const std::string& subject = candidate.subject();
+  const std::string level = call.level(subject);
+  const bool is_lenient = call.setting(Key::Kind::config, subject, "compatibilityPolicy").text == "LENIENT";
+  Progress& progress = call.progress;
+  const std::string basis = level + (is_lenient ? "+" : "-") + std::to_string(subject.size()) + subject +
+                            call.parsed->key_of_references(candidate.definition, context_of(subject));
+  if (std::exchange(progress.basis, basis) != basis) {
+    progress.compatible.clear();
+    progress.warnings.clear();
+  }
   Verdict verdict;
   for (const auto* one : earlier) {
+    const Entry& entry = *one->second.entry;
     if (level == "NONE" || !verdict.problems.empty()) break;
+    if (progress.compatible.contains(entry.serial)) continue;
+    if (call.pauses()) return Errc::would_block;
     for (const bool is_backward : {true, false}) {
       if (level.starts_with(is_backward ? "FORWARD" : "BACKWARD")) continue;
-      const auto findings = findings_for(call, candidate.schema(), *one->second.entry, {is_backward, is_lenient});
+      const auto findings = findings_for(call, candidate.schema(), entry, {is_backward, is_lenient});
       if (!findings) return call.fail_for_schema(findings.error());
       for (const Finding& finding : *findings) {
-        if (finding.is_warning && verdict.warnings.size() == kWarningsMax) break;
+        if (finding.is_warning && progress.warnings.size() == kWarningsMax) break;
         std::string text = finding.is_warning ? "Warning: " : "";
         if (!finding.path.empty()) text.append(finding.path).append(": ");
         text.append(finding.reason).append(" ").append(finding.remedy).append(is_backward ? " (backward" : " (forward");
         text.append(" check against version ").append(std::to_string(one->first)).append(")");
-        (finding.is_warning ? verdict.warnings : verdict.problems).push_back(std::move(text));
+        (finding.is_warning ? progress.warnings : verdict.problems).push_back(std::move(text));
       }
     }
+    if (verdict.problems.empty()) progress.compatible.insert(entry.serial);
   }
+  verdict.warnings = progress.warnings;
   return verdict;
 }
 
@@ -154,6 +172,7 @@ Result<std::string> create_version(Call& call, Candidate& candidate, int32_t wan
   TRY_ASSIGN(const int32_t number, next_version(call, subject));
   if (wanted_version != 0 && wanted_version != number)
     return call.fail(Code::invalid_schema, "The next version would be " + version_name(subject, number) + ".");
+  candidate.take_stored_form();
   TRY_ASSIGN(const Verdict verdict, judge_candidate(call, candidate, versions_to_compare(call, candidate)));
   if (!verdict.problems.empty()) {
     return call.fail(Code::incompatible,
@@ -172,7 +191,7 @@ Result<std::string> create_version(Call& call, Candidate& candidate, int32_t wan
   }
   const int32_t highest = call.store.highest_id(context_of(subject));
   if (highest == INT32_MAX) return call.fail(Code::not_permitted, "The context has no ID left. Use another context.");
-  return add_version(call, subject, number, new_entry(candidate.printed(), highest + 1));
+  return add_version(call, subject, number, new_entry(candidate.definition, highest + 1));
 }
 
 }  // namespace
@@ -206,15 +225,29 @@ Result<std::string> register_version(Call& call) {
 }
 
 Result<std::string> look_up_version(Call& call) {
-  Candidate candidate(call, call.subject());
-  TRY(call.require_read(candidate.subject()));
-  TRY(call.find_version(candidate.subject(), kLatest, call.flag("deleted")));
+  const std::vector<std::string> subjects = call.subject_in_all_contexts();
+  const bool with_deleted = call.flag("deleted");
+  TRY(call.require_read(subjects.front()));
+  if (subjects.size() == 1) TRY(call.find_version(subjects.front(), kLatest, with_deleted));
   TRY_ASSIGN(const JsonNode request, call.json_body());
-  TRY(candidate.read(request));
-  const auto* const found = candidate.find_version(call.flag("deleted"));
-  if (found == nullptr && !candidate.is_parsed()) TRY(candidate.check_valid());
-  if (found == nullptr) return call.fail(Code::no_schema, "Schema not found");
-  return describe_version(call, candidate.subject(), found->first, found->second);
+  Candidate own(call, subjects.front());
+  const Status read = own.read(request);
+  const Code code = call.code;
+  if (const auto* const found = read ? own.find_version(with_deleted) : nullptr)
+    return describe_version(call, own.subject(), found->first, found->second);
+  size_t& next = call.progress.next_context;
+  for (const size_t first = next; next < subjects.size() && (next == first || !call.pauses()); ++next) {
+    Candidate other(call, subjects[next]);
+    const auto* const found = other.read(request) ? other.find_version(with_deleted) : nullptr;
+    if (call.is_paused) break;
+    if (found == nullptr) continue;
+    call.is_guess = true;
+    return describe_version(call, other.subject(), found->first, found->second);
+  }
+  TRY(call.find_version(own.subject(), kLatest, with_deleted));
+  if (!read) return call.fail(code, read.error().context);
+  if (!own.is_parsed()) TRY(own.check_valid());
+  return call.fail(Code::no_schema, "Schema not found");
 }
 
 Result<std::string> check_compatibility(Call& call) {

@@ -31,6 +31,7 @@ constexpr auto kRoutes = std::to_array<RouteRow>({
     {"POST", {"subjects", "S"}, look_up_version, Freshness::lasting},
     {"DELETE", {"subjects", "S"}, delete_subject, Freshness::change},
     {"GET", {"subjects", "S", "versions"}, get_versions, Freshness::current},
+    {"GET", {"subjects", "S", "metadata"}, get_version_with_metadata, Freshness::current},
     {"POST", {"subjects", "S", "versions"}, register_version, Freshness::change},
     {"GET", {"subjects", "S", "versions", "V"}, get_version, Freshness::lasting},
     {"DELETE", {"subjects", "S", "versions", "V"}, delete_version, Freshness::change},
@@ -53,7 +54,11 @@ constexpr auto kRoutes = std::to_array<RouteRow>({
     {"GET", {"contexts"}, get_contexts, Freshness::current},
     {"DELETE", {}, delete_context, Freshness::current},  // after the prefix /contexts/NAME
     {"POST", {"millrace", "mirrored"}, copy_from_mirror, Freshness::change},
+    {"GET", {"v1", "metadata", "id"}, get_cluster_ids, Freshness::none},
+    {"GET", {"v1", "metadata", "version"}, get_server_version, Freshness::none},
+    {"GET", {"v1", "metadata", "deployment"}, get_deployment, Freshness::none},
     {"GET", {}, get_root, Freshness::none},
+    {"POST", {}, get_root, Freshness::none},
 });
 
 // Clients recognize this exact response, and then fall back to older requests.

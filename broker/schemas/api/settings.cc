@@ -23,6 +23,7 @@ constexpr auto kConfigFields = std::to_array<SettingField>({
     {"compatibilityPolicy", JsonNode::Kind::string, "STRICT, LENIENT"},
     {"compatibilityGroup", JsonNode::Kind::string},
     {"normalize", JsonNode::Kind::boolean},
+    {"validateNewSchemas", JsonNode::Kind::boolean},
     {"alias", JsonNode::Kind::string},
     {"defaultMetadata", JsonNode::Kind::object},
     {"overrideMetadata", JsonNode::Kind::object},
@@ -177,6 +178,14 @@ Result<std::string> delete_mode(Call& call) {
   TRY(begin_setting(call));
   TRY(check_may_change_mode(call, ""));
   TRY(remove_setting(call, Key::Kind::mode));
+  const std::string& scope = call.route.subject;
+  if (call.flag("recursive") && unqualified(scope).empty()) {
+    call.summary = "remove " + setting_name(Key::Kind::mode, scope) + " and those of its subjects";
+    for (const auto& [subject, versions] : call.store.subjects()) {
+      if (is_in_scope(subject, scope) && call.store.setting(Key::Kind::mode, subject) != nullptr)
+        call.store.add_tombstones({Key::Kind::mode, subject}, call.records);
+    }
+  }
   return mode_json(call.mode(call.route.subject));
 }
 

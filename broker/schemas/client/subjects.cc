@@ -9,6 +9,10 @@ namespace {
 
 using Json = nlohmann::json;
 
+// A subject of another context answers for one that the default context lacks, but it may also be the target of an
+// alias. The request is then repeated with this parameter.
+constexpr const char* kOwnContext = "otherContexts=false";
+
 Error unexpected_reply() { return {Errc::malformed, "the response is not that of a schema registry"}; }
 
 const Json& member_of(const Json& object, const char* name) {
@@ -20,6 +24,10 @@ const Json& member_of(const Json& object, const char* name) {
 std::string text_of(const Json& object, const char* name, const char* otherwise = "") {
   const Json& value = member_of(object, name);
   return value.is_string() ? value.get<std::string>() : otherwise;
+}
+
+bool is_from_other_context(const Result<Json>& reply, std::string_view subject) {
+  return reply && !subject.starts_with(":.") && text_of(*reply, "subject").starts_with(":.");
 }
 
 // 0 for anything but an ID or a version.
@@ -76,8 +84,10 @@ Result<Entry> entry_of(const Json& json) {
 }
 
 Result<Entry> read_version(const Client& client, std::string_view subject, int32_t version, bool with_deleted) {
-  TRY_ASSIGN(const Json json, client.get(version_path(subject, version) + (with_deleted ? "?deleted=true" : "")));
-  return entry_of(json);
+  const std::string target = version_path(subject, version) + (with_deleted ? "?deleted=true" : "");
+  Result<Json> json = client.get(target);
+  if (is_from_other_context(json, subject)) json = client.get(target + (with_deleted ? "&" : "?") + kOwnContext);
+  return json ? entry_of(*json) : json.error();
 }
 
 Result<std::vector<int32_t>> read_versions(const Client& client, std::string_view subject, bool with_deleted) {
@@ -90,7 +100,9 @@ Result<std::vector<int32_t>> read_versions(const Client& client, std::string_vie
 
 Result<std::optional<Entry>> find_version(const Client& client, std::string_view subject, const Definition& schema,
                                           bool normalizes) {
-  const Result<Json> json = post_schema(client, subject_path(subject), schema, normalizes);
+  Result<Json> json = post_schema(client, subject_path(subject), schema, normalizes);
+  if (is_from_other_context(json, subject))
+    json = post_schema(client, subject_path(subject) + "?" + kOwnContext, schema, normalizes);
   if (!json && json.error().code == Errc::not_found) return std::optional<Entry>();
   if (!json) return json.error();
   TRY_ASSIGN(Entry entry, entry_of(*json));

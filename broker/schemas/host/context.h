@@ -19,6 +19,11 @@ inline const Logger kLog("schemas");
 inline constexpr Duration kStepTimeout = std::chrono::seconds(3);
 inline constexpr Duration kRetryPause = std::chrono::milliseconds(50);
 
+// The name under which a client shares time with others.
+inline const std::string& party_of(const Principal& principal, const std::string& host) {
+  return principal.user == Principal().user ? host : principal.user;
+}
+
 // What the registry uses of its broker. The pointers are borrowed.
 struct Context {
   io::EventLoop* loop = nullptr;  // parses schemas and reads the log, so it serves no connection

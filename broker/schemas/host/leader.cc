@@ -18,6 +18,7 @@ constexpr size_t kChunkBytes = size_t{1} << 20;
 constexpr Duration kCommitTimeout = std::chrono::seconds(8);
 constexpr Duration kMarkerPause = std::chrono::milliseconds(50);  // limits the records that unknown IDs cause
 constexpr Duration kMarkerBurst = 200 * kMarkerPause;
+constexpr Duration kDoubtedFor = std::chrono::minutes(1);
 constexpr Duration kCompleteEvery = std::chrono::seconds(1);
 
 Offset end_of_batches(const Bytes& batches, Offset end) {
@@ -58,7 +59,6 @@ Result<Leader::Led> Leader::find() const {
   if (topic->partitions.size() != 1) return Error{Errc::invalid_partitions, "_schemas must have one partition"};
   if (is_being_restored(*topic)) return Error{Errc::not_leader, "_schemas is being restored"};
   led.log = topic->id.to_string();
-  led.first_epoch = first_epoch_of(*topic);
   // A mirror can replace committed records with others of the same leader epoch.
   if (const metadata::MirroredTopic* const entry = find_mirrored(*image, topic->id)) {
     led.is_read_only = entry->role() != metadata::MirrorRole::none;
@@ -117,15 +117,25 @@ Task<Status> Leader::commit(Led led, std::vector<NewRecord> records, Offset at) 
   const auto append = [&]() -> Result<replication::Appended> {
     protocol::RecordBatchBuilder batch;
     const Timestamp now = context_.services->clock->wall_ms();
-    for (const NewRecord& one : records)
-      batch.add(now, as_bytes(one.key), one.value ? std::optional(as_bytes(*one.value)) : std::nullopt);
+    for (const NewRecord& one : records) {
+      std::vector<protocol::RecordHeader> headers;
+      if (one.value && !one.owner.empty()) headers.push_back({as_bytes(kOwnerHeader), as_bytes(one.owner)});
+      batch.add(now, as_bytes(one.key), one.value ? std::optional(as_bytes(*one.value)) : std::nullopt, headers);
+    }
     MutexLock lock(appending_);
     TRY_ASSIGN(const replication::PartitionOffsets offsets, led.partition->offsets());
     if (at != kNoOffset && offsets.log_end != at) return Error{Errc::conflict, "earlier records are not committed"};
     return led.partition->append(batch.build(), replication::Acks::all);
   };
   const uint64_t number = ++appends_;
-  CO_TRY_ASSIGN(const replication::Appended appended, append());
+  const Result<replication::Appended> tried = append();
+  if (!tried) {
+    const Errc code = tried.error().code;
+    if (code != Errc::message_too_large && code != Errc::not_leader && code != Errc::conflict)
+      doubted_until_ = context_.now() + kDoubtedFor;
+    co_return tried.error();
+  }
+  const replication::Appended appended = *tried;
   const auto is_settled = [partition = led.partition, appended] {
     return partition->is_acknowledged(appended).value_or(true);
   };
@@ -133,6 +143,7 @@ Task<Status> Leader::commit(Led led, std::vector<NewRecord> records, Offset at) 
   co_await settled;
   const Result<bool> is_committed = led.partition->is_acknowledged(appended);
   if (!is_committed) co_return Error{Errc::outcome_unknown, is_committed.error().to_string()};
+  doubted_until_ = *is_committed ? TimePoint() : context_.now() + kDoubtedFor;
   if (!*is_committed) co_return Error{Errc::outcome_unknown, "a replica of _schemas does not respond"};
   committed_append_ = number;
   co_return ok();
@@ -146,7 +157,7 @@ Task<Status> Leader::confirm(bool only_if_writable) {
   const uint64_t before = appends_;
   const TimePoint deadline = context_.now() + kStepTimeout;
   co_await context_.sleep(next_marker_at_ - context_.now());
-  co_await turn_.acquire();
+  co_await turn_.acquire("");
   Status confirmed = committed_append_ > before ? ok() : Status(Errc::timed_out);
   if (!confirmed && context_.now() < deadline) {
     next_marker_at_ = std::max(next_marker_at_, context_.now() - kMarkerBurst) + kMarkerPause;
@@ -155,7 +166,7 @@ Task<Status> Leader::confirm(bool only_if_writable) {
     Task<Status> committing = commit(led, std::move(marker), kNoOffset);
     confirmed = co_await committing;
   }
-  turn_.release();
+  turn_.release({});
   co_return confirmed;
 }
 
@@ -163,7 +174,7 @@ Task<Done> Leader::complete_log() {
   for (Offset complete_at = kNoOffset;;) {
     co_await context_.sleep(copy_.is_loaded() ? kCompleteEvery : kRetryPause);
     if (copy_.position().next == complete_at) continue;
-    co_await turn_.acquire();
+    co_await turn_.acquire("");
     const Result<Led> led = find();
     if (led && !led->is_read_only && led->partition->summary().leads && led->log == copy_.position().log) {
       std::vector<NewRecord> records = copy_.store().missing_records();
@@ -174,19 +185,21 @@ Task<Done> Leader::complete_log() {
         [[maybe_unused]] const Status tried = co_await committing;
       }
     }
-    turn_.release();
+    turn_.release({});
   }
 }
 
 Task<Outcome> Leader::change(Forwarded forwarded) {
-  const TimePoint deadline = context_.now() + kStepTimeout;
-  co_await turn_.acquire();
-  Outcome outcome = co_await change_in_turn(forwarded, deadline);
-  turn_.release();
-  co_return outcome;
+  for (Turn turn;;) {
+    const TimePoint deadline = context_.now() + kStepTimeout;
+    co_await turn_.acquire(party_of(forwarded.principal, forwarded.host));
+    Outcome outcome = co_await change_in_turn(forwarded, deadline, turn);
+    turn_.release(std::exchange(turn.work, {}));
+    if (!std::exchange(turn.is_paused, false)) co_return outcome;
+  }
 }
 
-Task<Outcome> Leader::change_in_turn(const Forwarded& forwarded, TimePoint deadline) {
+Task<Outcome> Leader::change_in_turn(const Forwarded& forwarded, TimePoint deadline, Turn& turn) {
   if (context_.now() > deadline) co_return failed_write({Errc::timed_out, "other changes are waiting"});
   const Status caught_up = co_await copy_.catch_up(deadline);
   if (!caught_up) co_return failed_write(caught_up.error());
@@ -202,7 +215,7 @@ Task<Outcome> Leader::change_in_turn(const Forwarded& forwarded, TimePoint deadl
   if (led->log != copy_.position().log || offsets->log_end != copy_.position().next)
     co_return failed_write({Errc::timed_out, "earlier records are not committed"});
   if (std::vector<NewRecord> gap =
-          takeover_records(*context_.services->images->load(), copy_.store(), led->first_epoch);
+          takeover_records(*context_.services->images->load(), copy_.store(), *context_.services->random);
       !gap.empty()) {
     Task<Status> skipping = commit(*led, std::move(gap), offsets->log_end);
     const Status skipped = co_await skipping;
@@ -213,9 +226,14 @@ Task<Outcome> Leader::change_in_turn(const Forwarded& forwarded, TimePoint deadl
 
   const Route route = route_of(forwarded.request);
   const security::Access access = access_of(*context_.services, forwarded);
+  if (std::exchange(turn.restarts, copy_.restarts()) != copy_.restarts()) turn.progress = {};
   Call call{route, access, copy_.store(), &copy_.parsed(), forwarded.request.body, context_.store_bytes_max};
+  call.user = forwarded.principal.user;
+  call.progress = std::move(turn.progress);
+  const TimePoint began = context_.now();
   Outcome outcome{call.response_for(route.handler(call))};
-  if (outcome.response.status != 200 || call.records.empty()) co_return outcome;
+  turn = {std::move(call.progress), turn.restarts, context_.now() - began, call.is_paused};
+  if (call.is_paused || outcome.response.status != 200 || call.records.empty()) co_return outcome;
   if (const std::string why = objection_of_mirrors(*context_.services->images->load(), call, forwarded); !why.empty())
     co_return Outcome{refusal(Code::not_permitted, why)};
   if (led->partition->summary().is_under_min_isr) co_return failed_write({Errc::not_enough_replicas, ""});

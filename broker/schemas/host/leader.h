@@ -1,10 +1,13 @@
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "broker/metadata/image/cluster_image.h"
+#include "broker/schemas/api/call.h"
+#include "broker/schemas/host/fair_turns.h"
 #include "broker/schemas/host/local_copy.h"
 
 namespace millrace::replication {
@@ -17,7 +20,8 @@ namespace millrace::schemas {
 // keeps no state of a leadership, and checks the partition at each call. Used on the loop.
 class Leader {
  public:
-  Leader(const Context& context, LocalCopy& copy) : context_(context), copy_(copy), turn_(*context.loop, 1) {}
+  Leader(const Context& context, LocalCopy& copy)
+      : context_(context), copy_(copy), turn_(*context.loop, *context.services->clock) {}
 
   Result<Chunk> read(const Position& from) const;
   // Succeeds if no other broker had become the leader before this call.
@@ -29,6 +33,8 @@ class Leader {
   // the log's end and an append.
   void wait_for_append() { MutexLock lock(appending_); }
 
+  bool has_failed_lately() const { return context_.now() < doubted_until_.load(); }  // to commit; on any thread
+
   Counter changes;
 
  private:
@@ -36,7 +42,13 @@ class Leader {
     std::shared_ptr<replication::Partition> partition;
     std::string log;  // see Position
     bool is_read_only = false;
-    LeaderEpoch first_epoch{0};
+  };
+
+  struct Turn {
+    Progress progress;
+    uint64_t restarts = 0;  // of the copy to which the progress refers
+    Duration work{};
+    bool is_paused = false;
   };
 
   Result<Led> find() const;
@@ -45,14 +57,15 @@ class Leader {
   // Appends at `at`, or anywhere for kNoOffset, and waits for the commit. Only after outcome_unknown may the records
   // still take effect.
   Task<Status> commit(Led led, std::vector<NewRecord> records, Offset at);
-  Task<Outcome> change_in_turn(const Forwarded& forwarded, TimePoint deadline);
+  Task<Outcome> change_in_turn(const Forwarded& forwarded, TimePoint deadline, Turn& turn);
 
   const Context& context_;
   LocalCopy& copy_;
-  io::Semaphore turn_;  // for one append at a time
+  FairTurns turn_;  // for one append at a time
   Mutex appending_;
   uint64_t appends_ = 0, committed_append_ = 0;
   TimePoint next_marker_at_{};
+  std::atomic<TimePoint> doubted_until_{};
 };
 
 }  // namespace millrace::schemas

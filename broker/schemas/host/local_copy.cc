@@ -86,6 +86,7 @@ Status LocalCopy::take(const Chunk& chunk) {
   if (chunk.restarts) {
     auto other = std::make_unique<Contents>();  // The old contents end without the lock.
     position_ = {};
+    ++restarts_;
     bad_records.set(0);
     MutexLock lock(mutex_);
     contents_.swap(other);
@@ -101,6 +102,9 @@ Status LocalCopy::take(const Chunk& chunk) {
       update = reserved_id(record.key->text(), value.value_or(""));
     }
     if (!*update) continue;
+    for (const protocol::Record::Header& header : record.headers) {
+      if (header.name == kOwnerHeader && header.value) (*update)->owner = header.value->text();
+    }
     const int32_t id = (*update)->entry.id;
     bool fits = false;
     {

@@ -29,6 +29,7 @@ class LocalCopy {
   const Store& store() const { return contents_->store; }
   ParsedSchemas& parsed() { return contents_->parsed; }
   const Position& position() const { return position_; }
+  uint64_t restarts() const { return restarts_; }  // How often it has begun again with the first record.
 
   Gauge is_available, bad_records;
 
@@ -54,7 +55,7 @@ class LocalCopy {
   bool is_loaded_ = false;
   Position position_;
   std::map<uint64_t, Waiter> waiters_;  // in the order of their arrival
-  uint64_t arrivals_ = 0, round_ = 0;
+  uint64_t arrivals_ = 0, round_ = 0, restarts_ = 0;
   std::function<void(Done)> wake_;
   std::string problem_;
   TimePoint current_at_{};

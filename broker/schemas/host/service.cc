@@ -53,6 +53,7 @@ std::vector<Key> versions_of_long_checks(const Store& store) {
 Service::Service(const Context& context)
     : copy(context, [this](Position from) { return read(std::move(from)); }),
       leader(context, copy),
+      turns(*context.loop, *context.services->clock),
       context_(context) {}
 
 std::optional<BrokerId> Service::find_leader() const {
@@ -75,11 +76,13 @@ Task<Done> Service::prepare_checks() {
     co_await context_.sleep(kLookEvery);
     if (!copy.is_loaded() || find_leader() != context_.services->broker->self) continue;
     const std::vector<Key> keys = versions_of_long_checks(copy.store());
-    int64_t steps_left = kComparisonStepsMax / 4;
+    int64_t steps_left = 2 * kComparisonStepsMax;
     for (const Key& key : keys) {
+      co_await turns.acquire("");
+      const TimePoint began = context_.now();
       if (const Version* const version = copy.store().find(key.subject, key.version))
         copy.parsed().prepare(*version->entry, steps_left);
-      co_await context_.sleep(Duration::zero());
+      turns.release(context_.now() - began);
     }
     co_await context_.sleep(kPrepareEvery);
   }
@@ -126,51 +129,82 @@ Task<Status> Service::catch_up_for_certain(Step confirmation, TimePoint deadline
   co_return caught_up;
 }
 
-Task<RestResponse> Service::serve(RestRequest request, server::RequestContext client) {
-  const TimePoint deadline = context_.now() + kPatience;
-  const Route route = route_of(request);
+Task<Service::Answer> Service::answer(const RestRequest& request, const Route& route,
+                                      const server::RequestContext& client) {
+  const server::ConnectionInfo& connection = *client.connection;
   const security::Access access(*context_.services, client);
-  bool writes = false, is_guess = false, lacks_version = false;
-  const auto answer = [&] {
+  Progress progress;
+  for (uint64_t restarts = copy.restarts();;) {
+    const TimePoint deadline = context_.now() + kPatience;
+    co_await turns.acquire(party_of(connection.principal, connection.peer.host));
+    const TimePoint began = context_.now();
+    if (began > deadline || restarts != copy.restarts()) {
+      turns.release({});
+      if (began > deadline) co_return Answer{refusal(Code::too_many_requests, "Earlier requests take too long.")};
+      const Status caught_up = co_await copy.catch_up(deadline);
+      if (!caught_up) co_return Answer{unavailable(caught_up.error())};
+      restarts = copy.restarts();
+      progress = {.steps_left = progress.steps_left};
+      continue;
+    }
     Call call{route, access, copy.store(), &copy.parsed(), request.body, context_.store_bytes_max, true};
+    call.user = connection.principal.user;
+    call.progress = std::move(progress);
     Result<std::string> result = route.handler(call);
-    writes = result ? !call.records.empty() : result.error().code == Errc::would_block;
-    is_guess = call.is_guess;
-    lacks_version = !result && (call.code == Code::no_subject || call.code == Code::no_version);
-    return call.response_for(std::move(result));
-  };
-  if (route.freshness == Freshness::none) co_return answer();
+    turns.release(context_.now() - began);
+    progress = std::move(call.progress);
+    if (call.is_paused) continue;
+    Answer found{.writes = result ? !call.records.empty() : result.error().code == Errc::would_block,
+                 .is_guess = call.is_guess,
+                 .lacks_version = !result && (call.code == Code::no_subject || call.code == Code::no_version)};
+    found.response = call.response_for(std::move(result));
+    co_return found;
+  }
+}
 
+Task<RestResponse> Service::serve(RestRequest request, server::RequestContext client) {
+  const Route route = route_of(request);
+  const auto patience = [this] { return context_.now() + kPatience; };
+  Answer known;
   if (route.may_be_stale()) {
     if (route.freshness == Freshness::by_id && copy.is_loaded()) {
-      if (RestResponse known = answer(); known.status == 200 && !is_guess) co_return known;
+      known = co_await answer(request, route, client);
+      if (known.response.status == 200 && !known.is_guess) co_return std::move(known.response);
     }
     Step confirmation = Step::confirm;
     const Status tried = co_await copy.catch_up(context_.now() + kShortPatience);
     if (copy.is_loaded()) {
-      RestResponse known = answer();
+      known = co_await answer(request, route, client);
+      const int32_t status = known.response.status;
       // The ID may also belong to a new schema of another context.
-      const bool is_doubtful = is_guess && (!tried || copy.store().highest_ids().size() > 1);
-      if (known.status != 403 && known.status != 404 && !is_doubtful) co_return known;
-      if (known.status == 200) confirmation = Step::confirm_if_writable;
+      const bool is_doubtful =
+          known.is_guess && (!tried || copy.store().highest_ids().size() > 1 || route.freshness == Freshness::lasting);
+      if (status != 403 && status != 404 && !is_doubtful) co_return std::move(known.response);
+      if (status == 200) confirmation = Step::confirm_if_writable;
     }
-    const Status certain = co_await catch_up_for_certain(confirmation, deadline);
+    const Status certain = co_await catch_up_for_certain(confirmation, patience() - kShortPatience);
     if (!certain) co_return unavailable(certain.error());
-    co_return answer();
+    known = co_await answer(request, route, client);
+    co_return std::move(known.response);
   }
 
+  TimePoint deadline = patience();
   const Status caught_up = co_await copy.catch_up(deadline);
   if (!caught_up) co_return unavailable(caught_up.error());
-  RestResponse response = answer();
-  if (lacks_version || (route.freshness == Freshness::change && !writes && response.status != 403)) {
+  const Duration left = deadline - context_.now();  // The wait for a turn does not count.
+  known = co_await answer(request, route, client);
+  deadline = context_.now() + left;
+  const int32_t status = known.response.status;
+  if (known.lacks_version || known.is_guess ||
+      (route.freshness == Freshness::change && !known.writes && status != 403 && status != 429)) {
     const Status certain = co_await catch_up_for_certain(Step::confirm_if_writable, deadline);
     if (!certain) co_return unavailable(certain.error());
-    response = answer();
+    known = co_await answer(request, route, client);
   }
-  if (!writes) co_return response;
+  if (!known.writes) co_return std::move(known.response);
   Task<RestResponse> forwarding = forward(std::move(request), client, deadline);
-  response = co_await forwarding;
-  co_return response;
+  known.response = co_await forwarding;
+  co_return std::move(known.response);
 }
 
 Task<RestResponse> Service::forward(RestRequest request, server::RequestContext client, TimePoint deadline) {

@@ -27,8 +27,14 @@ class Service {
 
   LocalCopy copy;
   Leader leader;
+  FairTurns turns;  // for all work that parses schemas, except that of `leader`
 
  private:
+  // The result of a request against the local copy.
+  struct Answer {
+    RestResponse response;
+    bool writes = false, is_guess = false, lacks_version = false;
+  };
   using StepDone = std::function<void(Result<Bytes>)>;
 
   std::optional<BrokerId> find_leader() const;  // nothing if the topic does not exist
@@ -36,6 +42,7 @@ class Service {
   Task<Result<Bytes>> ask(std::optional<BrokerId> to, Step step, Bytes body, Duration timeout);
   Task<Result<Chunk>> read(Position from);
   Task<Status> ask_local_controller(Step step);
+  Task<Answer> answer(const RestRequest& request, const Route& route, const server::RequestContext& client);
   Task<RestResponse> forward(RestRequest request, server::RequestContext client, TimePoint deadline);
   Task<Done> spread_deletion();
 

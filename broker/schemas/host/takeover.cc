@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/metadata/commands/mirror_commands.h"
+#include "broker/metadata/config/schemas_config.h"
 #include "broker/metadata/image/mirrors.h"
 #include "broker/metadata/image/recovery.h"
 #include "broker/protocol/mirror_api.h"
@@ -38,16 +39,28 @@ bool lacks_inherited_schemas(const metadata::ClusterImage& image, const Store& s
 
 }  // namespace
 
-std::vector<NewRecord> takeover_records(const metadata::ClusterImage& image, const Store& store,
-                                        LeaderEpoch first_epoch) {
+std::vector<NewRecord> takeover_records(const metadata::ClusterImage& image, const Store& store, io::Random& random) {
   constexpr int64_t kTakeoversMax = 100;
+  const metadata::TopicImage* const topic = image.find_topic(metadata::kSchemasTopic);
+  if (topic == nullptr) return {};
+  const LeaderEpoch first_epoch = first_epoch_of(*topic);
   const Store::Takeover& last = store.takeover();
   std::vector<NewRecord> records;
   if (first_epoch.value() <= 0 ? !lacks_inherited_schemas(image, store) : first_epoch.value() == last.epoch)
     return records;
   // The epochs also count takeovers whose records have not arrived here. Each has given out the IDs after its own gap.
   const int64_t takeovers = (int64_t{first_epoch.value()} - last.epoch) / metadata::kPromotionEpochStep;
-  const int32_t gap = kSkippedIds * static_cast<int32_t>(std::clamp<int64_t>(takeovers, 1, kTakeoversMax));
+  int32_t gap = kSkippedIds * static_cast<int32_t>(std::clamp<int64_t>(takeovers, 1, kTakeoversMax));
+  // Only a planned promotion has no rival. A backup can be restored many times, and nothing tells one cluster of the
+  // others, so each continues at a random place.
+  const metadata::MirroredTopic* const copy = find_mirrored(image, topic->id);
+  if (copy == nullptr || copy->was_forced || takeovers != 1) {
+    constexpr int32_t kRandomGapMax = 100'000'000, kPartOfTheRest = 16;
+    int32_t highest = last.id;
+    for (const auto& each : store.highest_ids()) highest = std::max(highest, each.second);
+    const int32_t range = std::clamp((INT32_MAX - highest) / kPartOfTheRest, 1, kRandomGapMax);
+    gap += static_cast<int32_t>(random.below(static_cast<uint64_t>(range)));
+  }
   for (const auto& each : store.highest_ids())
     records.push_back(highest_id_record(each.first, id_after_gap(store.highest_id(each.first), gap)));
   records.push_back(

@@ -141,6 +141,11 @@ uint64_t Entry::sketch() const {
   return *known_sketch;
 }
 
+size_t Entry::elements() const {
+  if (!known_elements) known_elements = static_cast<uint32_t>(count_elements(definition.type, definition.text));
+  return *known_elements;
+}
+
 bool Entry::is_used_by(std::string_view subject) const {
   const auto found = uses.lower_bound({subject, 0});
   return found != uses.end() && found->first == subject;

@@ -59,10 +59,13 @@ struct Entry {
   std::set<Use> uses;
   // Results of parsing, which are kept once they were needed.
   mutable std::optional<uint64_t> known_sketch;
-  mutable std::array<size_t, 2> identity_hashes{};          // without and with normalization; 0: not known
+  mutable std::array<Uuid, 4> identities{};  // digests, for each way to compare schemas; zero: not known
+  mutable std::optional<uint32_t> known_elements;
+  mutable std::optional<bool> is_invalid, has_sorted_keys;  // by the rules for new schemas; in all objects of its text
   mutable std::optional<std::vector<size_t>> record_names;  // their hashes, sorted
 
   uint64_t sketch() const;
+  size_t elements() const;  // see count_elements()
   bool is_used_by(std::string_view subject) const;
 };
 

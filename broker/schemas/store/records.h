@@ -31,7 +31,10 @@ int32_t id_after_gap(int32_t id, int32_t gap);  // It skips at most half of the 
 struct NewRecord {
   std::string key;
   std::optional<std::string> value;
+  std::string owner{};
 };
+// This header names the user against whose share of the registry a record counts. Other registries ignore it.
+inline constexpr std::string_view kOwnerHeader = "millrace.owner";
 
 NewRecord highest_id_record(std::string_view context, int32_t id);
 NewRecord version_record(const std::string& subject, int32_t version, const Entry& entry, bool is_deleted);
@@ -43,6 +46,7 @@ struct Update {
   std::optional<JsonNode> value{};
   Entry entry{};  // of a version, without the fields that a store sets
   Timestamp time = kNoTimestamp;
+  std::string owner{};
 };
 
 // Returns nothing for a record that has no meaning here. Error: malformed.

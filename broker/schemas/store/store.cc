@@ -7,6 +7,12 @@ namespace {
 
 constexpr size_t kEntryOverhead = 512, kItemOverhead = 192;  // bytes in the nodes of the indexes
 
+// Each owner pays for a shared schema, because each version has it in its record.
+size_t bytes_of_version(const std::string& subject, const Entry& entry) {
+  return kEntryOverhead + kItemOverhead * (1 + entry.definition.references.size()) + subject.size() +
+         entry.definition.bytes();
+}
+
 }  // namespace
 
 bool is_in_scope(std::string_view subject, std::string_view scope) {
@@ -110,7 +116,10 @@ bool Store::put_version(Update& update) {
     update_indexes(*entry, /*adds=*/true);
   }
   auto& [subject, versions] = *subjects_.try_emplace(key.subject).first;
-  versions[key.version] = {entry, update.time, scalar_in(*update.value, "deleted") == "true"};
+  Version& version = versions[key.version];
+  if (version.owner != nullptr) refund(version.owner, bytes_of_version(subject, *entry));
+  version = {entry, update.time, scalar_in(*update.value, "deleted") == "true",
+             update.owner.empty() ? nullptr : charge(update.owner, bytes_of_version(subject, *entry))};
   if (entry->uses.emplace(subject, key.version).second) bytes_ += kItemOverhead + subject.size();
   return !is_conflict;
 }
@@ -119,6 +128,7 @@ void Store::remove_version(const std::string& subject, int32_t version) {
   const Version* const found = find(subject, version);
   if (found == nullptr) return;
   Entry& entry = *found->entry;
+  refund(found->owner, bytes_of_version(subject, entry));
   entry.uses.erase({subject, version});
   bytes_ -= kItemOverhead + subject.size();
   if (entry.uses.empty()) {
@@ -134,10 +144,35 @@ void Store::put_setting(const Update& update) {
   auto& all = update.key.kind == Key::Kind::mode ? modes_ : configs_;
   const std::string& scope = update.key.subject;
   if (const auto old = all.find(scope); old != all.end()) {
-    settings_bytes_ -= kItemOverhead + scope.size() + old->second.size();
+    const size_t bytes = kItemOverhead + scope.size() + old->second.json.size();
+    settings_bytes_ -= bytes;
+    refund(old->second.owner, bytes);
     all.erase(old);
   }
-  if (update.value) settings_bytes_ += kItemOverhead + scope.size() + (all[scope] = json_text_of(*update.value)).size();
+  if (!update.value) return;
+  Setting& setting = all[scope] = {json_text_of(*update.value)};
+  const size_t bytes = kItemOverhead + scope.size() + setting.json.size();
+  settings_bytes_ += bytes;
+  if (!update.owner.empty()) setting.owner = charge(update.owner, bytes);
+}
+
+const std::string* Store::charge(const std::string& owner, size_t bytes) {
+  auto& [name, sum] = *owned_bytes_.try_emplace(owner, 0).first;
+  sum += bytes;
+  return &name;
+}
+
+void Store::refund(const std::string* owner, size_t bytes) {
+  if (owner == nullptr) return;
+  const auto found = owned_bytes_.find(*owner);
+  ENSURE(found->second >= bytes);
+  found->second -= bytes;
+  if (found->second == 0) owned_bytes_.erase(found);
+}
+
+size_t Store::bytes_of(std::string_view owner) const {
+  const auto found = owned_bytes_.find(owner);
+  return found == owned_bytes_.end() ? 0 : found->second;
 }
 
 void Store::delete_subject(const std::string& subject, int32_t up_to) {
@@ -180,7 +215,7 @@ int32_t Store::highest_id(std::string_view context) const {
 const std::string* Store::setting(Key::Kind kind, std::string_view scope) const {
   const auto& all = kind == Key::Kind::mode ? modes_ : configs_;
   const auto found = all.find(scope);
-  return found == all.end() ? nullptr : &found->second;
+  return found == all.end() ? nullptr : &found->second.json;
 }
 
 Entries Store::listed(const Index& index, uint64_t value) {

@@ -18,6 +18,7 @@ struct Version {
   Entry* entry = nullptr;
   Timestamp time = kNoTimestamp;
   bool is_deleted = false;
+  const std::string* owner = nullptr;  // see kOwnerHeader
 };
 using Versions = std::map<int32_t, Version>;
 using Subjects = std::map<std::string, Versions, std::less<>>;
@@ -70,14 +71,21 @@ class Store {
   size_t schema_count() const { return entries_.size(); }
   size_t bytes() const { return bytes_ + settings_bytes_; }  // an estimate of its memory
   size_t settings_bytes() const { return settings_bytes_; }
+  size_t bytes_of(std::string_view owner) const;
 
  private:
+  struct Setting {
+    std::string json;
+    const std::string* owner = nullptr;
+  };
   using Index = std::map<std::pair<uint64_t, uint64_t>, const Entry*>;  // by a number or a hash, and then by serial
 
   static Entries listed(const Index& index, uint64_t value);
   void update_indexes(Entry& entry, bool adds);
   bool put_version(Update& update);
   void remove_version(const std::string& subject, int32_t version);
+  const std::string* charge(const std::string& owner, size_t bytes);
+  void refund(const std::string* owner, size_t bytes);
   void put_setting(const Update& update);
   void delete_subject(const std::string& subject, int32_t up_to);
   void clear_deleted(std::string_view scope);
@@ -92,7 +100,8 @@ class Store {
   std::map<std::tuple<std::string, int32_t, uint64_t>, const Entry*> by_reference_;  // by target and serial
   HighestIds highest_ids_;
   Takeover takeover_;
-  std::map<std::string, std::string, std::less<>> configs_, modes_;
+  std::map<std::string, Setting, std::less<>> configs_, modes_;
+  std::map<std::string, size_t, std::less<>> owned_bytes_;
   std::set<std::pair<std::string, std::string>> spellings_;  // Key::text(), and another spelling
   uint64_t last_serial_ = 0;
   size_t bytes_ = 0, settings_bytes_ = 0;
