@@ -92,6 +92,16 @@ bool misses_zookeeper(const Variables& variables) {
           exceeds_1("KAFKA_DEFAULT_REPLICATION_FACTOR") || exceeds_1("KAFKA_MIN_INSYNC_REPLICAS"));
 }
 
+// These variables are not obeyed, because a separate registry may share the file that has them, and the built-in one
+// would take its topic away.
+std::string_view registry_remedy(std::string_view variable) {
+  if (variable == "SCHEMA_REGISTRY_LISTENERS" || variable == "KARAPACE_PORT")
+    return "to turn on the built-in schema registry, set KAFKA_MILLRACE_SCHEMAS_LISTENER=:8081";
+  if (variable.ends_with("_COMPATIBILITY_LEVEL") || variable == "KARAPACE_COMPATIBILITY")
+    return "set the level with the registry's request PUT /config";
+  return {};
+}
+
 std::string unknown_variable(const std::string& variable, const std::string& correct) {
   return "unknown variable " + variable + "; did you mean " + correct + "?";
 }
@@ -127,7 +137,16 @@ KafkaEnvironment read_kafka_environment(const Variables& variables) {
       result.settings.push_back({std::string(properties::kClusterId.name), value, variable});
       continue;
     }
-    if (!variable.starts_with(kPrefix) || describes_a_service(variable, value)) continue;
+    if (describes_a_service(variable, value)) continue;
+    if (variable.starts_with("SCHEMA_REGISTRY_") || variable.starts_with("KARAPACE_") ||
+        variable.starts_with("REDPANDA_")) {
+      if (const std::string_view remedy = registry_remedy(variable); !remedy.empty()) {
+        result.warnings.push_back(variable + " has no effect; " + std::string(remedy));
+      } else {
+        ignored += (ignored.empty() ? "" : ", ") + variable;
+      }
+    }
+    if (!variable.starts_with(kPrefix)) continue;
     const std::string property = property_of(variable);
     if (counts(property, value)) {
       result.settings.push_back({property, value, variable});

@@ -65,6 +65,18 @@ TEST(KafkaEnvironment, variables_without_effect_share_one_warning) {
                   "KAFKA_REST_BOOTSTRAP_SERVERS, KAFKA_TRANSACTION_STATE_LOG_LOAD_BUFFER_SIZE, KAFKA_VERSION"});
 }
 
+TEST(KafkaEnvironment, variables_of_a_schema_registry_are_named) {
+  const KafkaEnvironment read = read_kafka_environment({{"SCHEMA_REGISTRY_HOST_NAME", "registry"},
+                                                        {"SCHEMA_REGISTRY_LISTENERS", "http://0.0.0.0:8081"},
+                                                        {"SCHEMA_REGISTRY_SCHEMA_COMPATIBILITY_LEVEL", "full"},
+                                                        {"SCHEMA_REGISTRY_SERVICE_HOST", "127.0.0.1"}});
+  ASSERT_EQ(read.warnings.size(), 3U);
+  EXPECT_TRUE(read.warnings[0].ends_with("KAFKA_MILLRACE_SCHEMAS_LISTENER=:8081"));
+  EXPECT_TRUE(read.warnings[1].ends_with("PUT /config"));
+  EXPECT_TRUE(read.warnings[2].ends_with("no effect: SCHEMA_REGISTRY_HOST_NAME"));
+  EXPECT_TRUE(read.settings.empty());
+}
+
 TEST(KafkaEnvironment, all_typing_mistakes_are_named_together) {
   EXPECT_EQ(problems({{"KAFKA_ADVERTISED_LISTENER", "PLAINTEXT://a:9092"},
                       {"KAFKA_AUTO_CREATE_TOPICS_ENABLED", "true"},
