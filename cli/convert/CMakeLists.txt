@@ -1,7 +1,9 @@
 cli_library(convert KIND operator
   SRCS broker_template.cc cluster.cc connect.cc connect_java.cc connect_plugins.cc connect_pods.cc connector.cc convert.cc field_rules.cc
-       listener.cc listeners.cc marks.cc notes.cc placeholders.cc pods.cc properties.cc storage.cc topic.cc user.cc
-  TESTS broker_template_test.cc connect_test.cc convert_test.cc listeners_test.cc notes_test.cc storage_test.cc user_test.cc
+       listener.cc listeners.cc marks.cc mirror_maker.cc notes.cc placeholders.cc plain_files.cc pods.cc properties.cc
+       storage.cc topic.cc user.cc
+  TESTS broker_template_test.cc connect_test.cc convert_test.cc listeners_test.cc notes_test.cc plain_files_test.cc
+        storage_test.cc user_test.cc
   DEPS operator/desired
   TEST_DEPS operator/plan)
 
@@ -13,7 +15,7 @@ if(MILLRACE_FUZZ)
   millrace_batches(tables manifest_fuzz_tables broker
     SRCS acl/acl.cc metadata/image/client_quotas.cc metadata/config/connection_overrides.cc metadata/config/effective_config.cc
          metadata/config/rack_networks.cc properties/former_properties.cc properties/kafka_demands.cc
-         properties/kafka_properties.cc properties/properties.cc)
+         properties/kafka_properties.cc properties/properties.cc properties/properties_file.cc)
   # The converter needs one function of each. Without sanitizers, the linker drops the others and all that they call.
   millrace_batches(reserved manifest_fuzz_reserved operator/desired SRCS config_map.cc security.cc)
   millrace_batches(keys manifest_fuzz_keys broker/metadata/config SRCS client_metrics_config.cc group_properties.cc)

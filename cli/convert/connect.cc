@@ -128,14 +128,13 @@ void add_user_ref(const Source& connect, const Users& users, Json& spec, Notes& 
   notes.lost(kAt, "the KafkaUser that spec.userRef names must exist in the new KafkaConnect's namespace");
 }
 
-// The Kafka that Strimzi makes a Service of this name for; "" if there is none.
+}  // namespace
+
 std::string_view kafka_of_service(std::string_view service) {
   const size_t end = service.rfind("-kafka-");
   const bool is_service = service.ends_with("-bootstrap") || service.ends_with("-kafka-brokers");
   return is_service && end != std::string_view::npos ? service.substr(0, end) : "";
 }
-
-}  // namespace
 
 Status check_connect_lists(const Json& connect) {
   for (const char* const path :

@@ -22,24 +22,25 @@ constexpr std::string_view kClientStays =
 
 constexpr std::string_view kNoCounterpart = "millrace convert does not know this kind and left it out";
 
-constexpr std::array<std::string_view, 6> kConverted{"Kafka",         "KafkaConnect", "KafkaConnector",
-                                                     "KafkaNodePool", "KafkaTopic",   "KafkaUser"};
+constexpr auto kConverted =
+    std::to_array<std::string_view>({"Kafka", "KafkaConnect", "KafkaConnector", "KafkaMirrorMaker2", "KafkaNodePool",
+                                     "KafkaTopic", "KafkaUser", kPlainConnector, kPlainMirrors});
 
 // Other kinds of Strimzi; "": Millrace needs none.
-constexpr std::array<std::pair<std::string_view, std::string_view>, 6> kOtherKinds{
+constexpr std::array<std::pair<std::string_view, std::string_view>, 5> kOtherKinds{
     {{"KafkaBridge", kClientStays},
      {"KafkaMirrorMaker", kClientStays},
-     {"KafkaMirrorMaker2", kClientStays},
      {"KafkaAccess", "give applications the address of the new cluster yourself"},
      {"KafkaRebalance", ""},
      {"StrimziPodSet", ""}}};
 
 class Conversion {
  public:
-  explicit Conversion(const std::vector<Source>& sources) {
+  Conversion(const std::vector<Source>& sources, Targets targets) : targets_(std::move(targets)) {
     for (const Source& source : sources) {
       const std::string group = source.object.text_at({"apiVersion"});
-      if (group.substr(0, group.find('/')).ends_with("strimzi.io")) {
+      const bool is_plain = source.object.kind() == kPlainConnector || source.object.kind() == kPlainMirrors;
+      if (is_plain ? source.is_plain : group.substr(0, group.find('/')).ends_with("strimzi.io")) {
         by_kind_[source.object.kind()].push_back(&source);
       } else {
         ++others_;
@@ -56,10 +57,13 @@ class Conversion {
     add_users();
     for (const Source* const connect : by_kind_["KafkaConnect"]) add_connect(*connect);
     add_other_connectors();
+    for (const Source* const connector : by_kind_[std::string(kPlainConnector)]) add_plain_connector(*connector);
+    for (const Source* const maker : by_kind_["KafkaMirrorMaker2"]) add_mirrors(*maker);
+    for (const Source* const maker : by_kind_[std::string(kPlainMirrors)]) add_mirrors(*maker);
     if (problems_.empty() && result_.manifests.empty()) {
       problems_ =
-          "there is nothing to convert: the input has no Kafka, KafkaTopic, KafkaUser, KafkaConnect or KafkaConnector "
-          "that can be converted";
+          "there is nothing to convert: the input has no Kafka, KafkaTopic, KafkaUser, KafkaConnect, connector or "
+          "flow of MirrorMaker 2 that can be converted";
       for (const std::string& note : notes_.lines()) problems_ += "\n  " + printable(note);
     }
     if (problems_.empty()) {
@@ -237,6 +241,24 @@ class Conversion {
     }
   }
 
+  void add_plain_connector(const Source& connector) {
+    notes_.begin(connector.object.kind(), connector.object.name());
+    std::string connect = targets_.connect;
+    if (connect.empty()) {
+      const std::vector<const Source*>& connects = by_kind_["KafkaConnect"];
+      connect = connects.size() == 1 ? connects.front()->object.name() : "connect";
+      notes_.lost("spec.connectRef", "it runs on the KafkaConnect " + connect + "; choose another one with --connect");
+    }
+    add_or_report(connector, plain_connector_of(connector, connect, notes_));
+  }
+
+  void add_mirrors(const Source& maker) {
+    notes_.begin(maker.object.kind(), maker.object.name());
+    Result<std::vector<Json>> made = mirrors_of(maker, targets_.cluster, notes_);
+    if (!made) return report(maker, made.error().context);
+    for (Json& one : *made) add(maker, std::move(one));
+  }
+
   void add_or_report(const Source& source, Result<Json> made) {
     made ? add(source, *std::move(made)) : report(source, made.error().context);
   }
@@ -266,7 +288,8 @@ class Conversion {
     }
   }
 
-  std::map<std::string, std::vector<const Source*>> by_kind_;  // of Strimzi
+  const Targets targets_;
+  std::map<std::string, std::vector<const Source*>> by_kind_;  // of Strimzi, or plain
   std::set<const Source*> used_pools_;
   std::set<const Source*> used_connectors_;
   Users users_;  // to convert
@@ -278,6 +301,8 @@ class Conversion {
 
 }  // namespace
 
-Result<Converted> convert(const std::vector<Source>& sources) { return Conversion(sources).run(); }
+Result<Converted> convert(const std::vector<Source>& sources, const Targets& targets) {
+  return Conversion(sources, targets).run();
+}
 
 }  // namespace millrace::convert

@@ -16,6 +16,8 @@ namespace millrace::convert {
 using kube::Json;
 
 inline Result<Converted> convert_text(const std::string& text) {
+  TRY_ASSIGN(const std::optional<kube::Object> plain, read_plain_file("in", text));
+  if (plain) return convert({{.object = *plain, .file = "in", .is_plain = true}});
   const auto documents = api::read_documents("in.yaml", text);
   EXPECT_TRUE(documents.has_value()) << documents.error().context;
   std::vector<Source> sources;

@@ -2,6 +2,7 @@
 #include <array>
 #include <nlohmann/json.hpp>
 
+#include "broker/base/strings.h"
 #include "cli/convert/field_rules.h"
 #include "cli/convert/parts.h"
 
@@ -59,6 +60,18 @@ std::string written_namespace(const Source& source) {
 
 bool are_together(const kube::Object& a, const kube::Object& b) {
   return a.name_space().empty() || b.name_space().empty() || a.name_space() == b.name_space();
+}
+
+std::string object_name_like(std::string_view text) {
+  constexpr size_t kLengthMax = 63;
+  std::string name;
+  for (const char one : text) {
+    const char lower = to_lower(one);
+    const bool is_kept = (lower >= 'a' && lower <= 'z') || (lower >= '0' && lower <= '9');
+    if (is_kept || (!name.empty() && name.back() != '-')) name += is_kept ? lower : '-';
+  }
+  name = trim_end(name.substr(0, kLengthMax), "-");
+  return name.empty() ? "unnamed" : name;
 }
 
 bool is_object_name(std::string_view name) {

@@ -49,6 +49,8 @@ std::string written_namespace(const Source& source);
 bool are_together(const kube::Object& a, const kube::Object& b);
 // Whether Kubernetes allows the characters of this name for a Secret or a custom resource.
 bool is_object_name(std::string_view name);
+// A valid name for a resource that resembles `text`.
+std::string object_name_like(std::string_view text);
 
 // No listener loses its TLS or its login.
 Json listeners_of(const Json& listeners, const std::string& cluster, Notes& notes);
@@ -73,6 +75,8 @@ Json topic_properties(const Json& config, Notes& notes);
 
 // connect.cc: a KafkaConnect must pass this check before the functions below, or Placeholders, read it.
 Status check_connect_lists(const Json& connect);
+// The Kafka that Strimzi makes a Service of this name for; "" if there is none.
+std::string_view kafka_of_service(std::string_view service);
 // The clusterRef for a KafkaConnect's bootstrapServers; null if they name no Kafka.
 Json cluster_ref_of(const Source& connect, Notes& notes);
 // The KafkaConnect of a KafkaConnect. Its connectors must have used `placeholders` before.
@@ -99,5 +103,11 @@ Result<Json> connector_of(const Source& connector, Placeholders& placeholders, N
 Result<Json> connect_properties(const Json& config, Notes& notes);
 // For both kinds: like metadata_of(), but a paused resource stays paused.
 Json connect_metadata(const kube::Object& source, Notes& notes);
+
+// plain_files.cc: the KafkaConnector of a kPlainConnector, for the KafkaConnect `connect`.
+Result<Json> plain_connector_of(const Source& connector, const std::string& connect, Notes& notes);
+
+// mirror_maker.cc: a KafkaMirror for each flow of a KafkaMirrorMaker2 or of kPlainMirrors. `cluster` may be "".
+Result<std::vector<Json>> mirrors_of(const Source& maker, const std::string& cluster, Notes& notes);
 
 }  // namespace millrace::convert

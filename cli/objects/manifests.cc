@@ -23,14 +23,17 @@ kube::Object without_string_data(const kube::Object& secret) {
 
 }  // namespace
 
-Result<std::vector<std::string>> manifest_files(io::FileSystem& fs, const std::string& path) {
+Result<std::vector<std::string>> manifest_files(io::FileSystem& fs, const std::string& path,
+                                                std::vector<std::string_view> endings) {
+  endings.insert(endings.end(), {".yaml", ".yml"});
   TRY_ASSIGN(const bool exists, fs.exists(path));
   if (!exists) return Error{Errc::not_found, path + " does not exist; -f takes a manifest or a directory of manifests"};
   const Result<std::vector<io::DirectoryEntry>> entries = fs.list(path);
   if (!entries) return std::vector<std::string>{path};  // a file
   std::vector<std::string> files;
   for (const io::DirectoryEntry& entry : *entries) {
-    if (!entry.is_directory && (entry.name.ends_with(".yaml") || entry.name.ends_with(".yml"))) {
+    const auto fits = [&](std::string_view ending) { return entry.name.ends_with(ending); };
+    if (!entry.is_directory && std::any_of(endings.begin(), endings.end(), fits)) {
       files.push_back(io::join_path(path, entry.name));
     }
   }

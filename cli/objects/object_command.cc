@@ -120,10 +120,13 @@ void add_plan_verb(CLI::App& app, ObjectCommand& command) {
 
 void add_convert_verb(CLI::App& app, ObjectCommand& command) {
   CLI::App* const verb = app.add_subcommand(
-      "convert", "Print manifests of Strimzi as manifests of Millrace, and list what could not be carried over");
+      "convert",
+      "Print files of Strimzi, Kafka Connect or MirrorMaker 2 as manifests, and list what is not carried over");
   verb->parse_complete_callback([&command] { command.run = &convert; });
-  verb->add_option("-f,--file", command.paths, "Manifests, or directories of them; - stands for standard input")
+  verb->add_option("-f,--file", command.paths, "Files, or directories of them; - stands for standard input")
       ->required();
+  verb->add_option("--cluster", command.target_cluster, "KafkaCluster that receives what MirrorMaker copies");
+  verb->add_option("--connect", command.target_connect, "KafkaConnect for connectors in JSON or properties files");
   one_of(add_output_option(verb, command.output, "Output format. Default: yaml"), {"yaml", "json"});
   verb->add_option("-n,--namespace", command.name_space,
                    "Put the objects into this namespace. Default: they keep theirs")

@@ -24,6 +24,8 @@ struct ObjectCommand {
   bool has_all_name_spaces = false;    // -A of get
   std::string path;                    // -f
   std::vector<std::string> paths;      // -f of convert; "-": standard input
+  std::string target_cluster;          // --cluster of convert
+  std::string target_connect;          // --connect of convert
   std::string kind;                    // get, describe, delete, why
   std::string name;                    // describe, delete, why, slow, plan
   std::vector<std::string> addresses;  // --http of slow

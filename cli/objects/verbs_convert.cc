@@ -46,6 +46,13 @@ kube::Object in_namespace(const kube::Object& object, const ObjectCommand& line)
 
 Status add_documents(const std::string& name, const std::string& text, const ObjectCommand& line,
                      std::vector<convert::Source>& into) {
+  if (text.size() <= kLimits.mebibytes << 20) {
+    TRY_ASSIGN(const std::optional<kube::Object> plain, convert::read_plain_file(name, text));
+    if (plain) {
+      into.push_back({.object = in_namespace(*plain, line), .file = name, .is_plain = true});
+      return ok();
+    }
+  }
   TRY_ASSIGN(const std::vector<api::YamlDocument> documents, api::read_documents(name, text, kLimits));
   for (const api::YamlDocument& one : documents) {
     into.push_back({in_namespace(one.object, line), name, one.line_of("/kind")});
@@ -62,9 +69,14 @@ Result<std::vector<convert::Source>> read_sources(World& world, const ObjectComm
       TRY(add_documents("standard input", text, line, result));
       continue;
     }
-    TRY_ASSIGN(const std::vector<std::string> files, manifest_files(world.fs, path));
+    TRY_ASSIGN(const std::vector<std::string> files, manifest_files(world.fs, path, {".json", ".properties"}));
     for (const std::string& file : files) {
       TRY_ASSIGN(const std::string text, io::read_small_file(world.fs, file));
+      // A directory may have such files for other purposes.
+      const bool is_yaml = file.ends_with(".yaml") || file.ends_with(".yml");
+      if (file != path && !is_yaml && text.find("connector.class") == std::string::npos &&
+          text.find("->") == std::string::npos)
+        continue;
       TRY(add_documents(file, text, line, result));
     }
   }
@@ -93,7 +105,7 @@ int convert(World& world, const ObjectCommand& line, app::Signals& signals) {
     fail(world, sources.error().context);
     return sources.error().code == Errc::shutting_down ? kFailed : kUsage;
   }
-  const Result<convert::Converted> converted = convert::convert(*sources);
+  const Result<convert::Converted> converted = convert::convert(*sources, {line.target_cluster, line.target_connect});
   if (!converted) {
     fail(world, converted.error().context);
     return kUsage;
