@@ -14,8 +14,8 @@ millrace_batches(backup_units cluster_sim_backup tests/sim
   SRCS backup_scenario.cc backup/commit_history.cc backup/contents.cc backup/patient_client.cc backup/point_checks.cc
        backup/point_reader.cc backup/recovery_client.cc backup/restored_cluster.cc)
 millrace_batches(mirror_units cluster_sim_mirror tests/sim
-  SRCS mirror_scenario.cc mirror/copy_checks.cc mirror/copy_checks_clients.cc mirror/site.cc mirror/site_faults.cc
-       mirror/switches.cc mirror/wide_network.cc mirror/writers.cc)
+  SRCS mirror_scenario.cc mirror/copy_checks.cc mirror/copy_checks_clients.cc mirror/permissions.cc
+       mirror/registrations.cc mirror/site.cc mirror/site_faults.cc mirror/switches.cc mirror/wide_network.cc mirror/writers.cc)
 millrace_batches(queue_units cluster_sim_queues tests/sim
   SRCS queue_scenario.cc queues/letter_reader.cc queues/queue_checks.cc queues/queue_config.cc queues/share_member.cc
        queues/share_session.cc queues/source_log.cc queues/state_log.cc)
@@ -36,12 +36,13 @@ simulation(seeds gate --seed 4 --seeds 3)
 simulation(same_seed_same_run gate --seeds 1 --twice)
 simulation(backup gate --backup --seeds 2)
 simulation(balancer gate --balancer --seeds 1)
-simulation(mirror gate --mirror --seed 8)
+simulation(mirror gate --mirror --seed 8 --seeds 6)
 simulation(queues gate --queues --seeds 4)
 simulation(tiers gate --tiers --settings --seeds 4)
 simulation(late_writes long-simulation --late-writes --seeds 10)
 simulation(more_balancer long-simulation --balancer --seed 2 --seeds 5)
-simulation(more_mirror long-simulation --mirror --seed 9 --seconds 300)
+simulation(more_mirror long-simulation --mirror --seed 14 --seconds 300)
+simulation(mirror_and_backup long-simulation --mirror --backup --seed 24 --seeds 4)
 simulation(more_same_runs long-simulation --seed 2 --seeds 2 --twice)
 simulation(more_seeds long-simulation --seed 7 --seeds 9)
 simulation(ten_minutes long-simulation --seed 16 --seconds 600)

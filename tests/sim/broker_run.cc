@@ -5,6 +5,7 @@
 #include "broker/mirror/host/mirrors.h"
 #include "broker/properties/process_config.h"
 #include "broker/queues/host/queues.h"
+#include "broker/schemas/host/registry.h"
 #include "broker/storage/storage_config.h"
 
 namespace millrace::sim {
@@ -29,6 +30,8 @@ app::NodeConfig config_of(const World& world, const Machine& machine) {
   config.values[std::string(properties::kStopPermitMs.name)] = "20000";
   config.values[std::string(properties::kControlledShutdownMs.name)] = "30000";
   config.values[std::string(metadata::kTrashRetentionMs.name)] = "0";  // Only --backup has a trash.
+  if (world.has_registry_and_acls) config.values["millrace.schemas.listener"] = "broker:8081";
+  if (!machine.has_bucket) return config;
   for (const auto& [name, value] : world.bucket_config) config.values[name] = value;
   return config;
 }
@@ -71,8 +74,10 @@ NodeLoop* BrokerRun::new_loop() {
 
 Status BrokerRun::start() {
   TRY(broker_.open_storage());
-  if (!machine_.values.contains(metadata::kRestoreFrom.name)) world_.bucket_folder = machine_.cluster_id + "/";
+  if (machine_.has_bucket && !machine_.values.contains(metadata::kRestoreFrom.name))
+    world_.bucket_folder = machine_.cluster_id + "/";
   reactor_->inner().pause_until(TimePoint::max());  // until the broker serves
+  if (world_.has_registry_and_acls) broker_.clients.services.authorizer = &authorizer_;
   TRY(broker_.open_server({reactor_}));
   std::vector<io::EventLoop*> replication(1 + world_.random.below(3));
   for (io::EventLoop*& loop : replication) loop = new_loop();
@@ -88,6 +93,7 @@ Status BrokerRun::start() {
                            .mirrors = transactions_loop_,
                            .uploads = uploads_loop_,
                            .downloads = downloads_loop_,
+                           .schemas = world_.has_registry_and_acls ? new_loop() : nullptr,
                            .replication_utilization = [this] { return world_.random.below(4) == 0 ? 1.0 : 0.0; }},
                           {.raft = &raft_link_,
                            .replication = &peer_transport_,
@@ -99,7 +105,8 @@ Status BrokerRun::start() {
   return ok();
 }
 
-void BrokerRun::on_image(const metadata::ImagePointer& image) const {
+void BrokerRun::on_image(const metadata::ImagePointer& image) {
+  if (world_.has_registry_and_acls) authorizer_.apply(*image);
   if (*alive_) events_.on_image(image);
 }
 
@@ -190,6 +197,7 @@ void BrokerRun::crash() {
     if (broker_.coordinators.queues) broker_.coordinators.queues->stop();
     if (broker_.coordinators.backups) broker_.coordinators.backups->stop();
     if (broker_.coordinators.mirrors) broker_.coordinators.mirrors->stop();
+    if (broker_.coordinators.schemas) broker_.coordinators.schemas->stop();
     if (broker_.coordinators.transactions) broker_.coordinators.transactions->stop();
     if (broker_.coordinators.groups) broker_.coordinators.groups->stop();
     bool drained = false;

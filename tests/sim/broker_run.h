@@ -10,6 +10,7 @@
 
 #include "broker/app/node/broker_status.h"
 #include "broker/io/sim/sim_file_system.h"
+#include "broker/security/authorizer.h"
 
 namespace millrace::sim {
 
@@ -33,6 +34,7 @@ struct Machine {
   io::Network* network = nullptr;
   std::string boot_id;  // another one after a loss of power
   NodeLoop::Around around;
+  bool has_bucket = true;  // if the world has one
 };
 
 // One process of a broker, from its start to its stop or crash. It runs the product's app::Broker on a simulated disk,
@@ -72,7 +74,7 @@ class BrokerRun {
 
  private:
   NodeLoop* new_loop();
-  void on_image(const metadata::ImagePointer& image) const;
+  void on_image(const metadata::ImagePointer& image);
   void on_serving();
   void flush_soon();
   // Returns a function that runs `action` between two steps, unless the process has ended by then.
@@ -89,11 +91,13 @@ class BrokerRun {
   std::vector<std::unique_ptr<NodeLoop>> loops_;
   NodeLoop *quorum_loop_ = new_loop(), *apply_loop_ = new_loop(), *transactions_loop_ = new_loop();
   NodeLoop *reactor_ = new_loop(), *flush_loop_ = new_loop();
-  const std::unique_ptr<objects::ObjectStore> store_ = world_.bucket ? world_.bucket->connect() : nullptr;
+  const std::unique_ptr<objects::ObjectStore> store_ =
+      world_.bucket && machine_.has_bucket ? world_.bucket->connect() : nullptr;
   NodeLoop *uploads_loop_ = store_ ? new_loop() : nullptr, *downloads_loop_ = store_ ? new_loop() : nullptr;
   RaftLink raft_link_;
   ControllerLink controller_link_;
   replication::testing::SimPeerTransport peer_transport_;
+  security::Authorizer authorizer_{{.super_users = {"ANONYMOUS"}}};
   app::Broker broker_;
   app::BrokerStatus status_{broker_, {}};
   bool is_accepting_ = false;

@@ -130,6 +130,7 @@ Outcome Cluster::run() {
   }
   if (!trace.failed_check() && mirror_) mirror_->see_copies_complete();
   if (!trace.failed_check() && queues_) queues_->see_drain();
+  if (!trace.failed_check() && queues_ && mirror_) mirror_->see_queues_copied(queues_->groups());
   if (!trace.failed_check() && tier_checks_) see_bucket_settle();
   if (!trace.failed_check() && tier_checks_ && !backup_ && !operator_) see_moves_with_emptied_bucket(*this);
   trace.count("records acknowledged by all", truth_.acked());

@@ -43,7 +43,8 @@ MirrorScenario::MirrorScenario(Cluster& cluster, const GroupTruth& groups)
     : cluster_(cluster), parts_(std::make_unique<Parts>(cluster, groups)) {
   World& world = cluster.world();
   world.flush_interval = std::chrono::milliseconds(10);  // saves steps, because the run has up to eight brokers
-  const std::vector<BrokerId> voters{BrokerId{11}, BrokerId{12}, BrokerId{13}};
+  world.has_registry_and_acls = true;
+  const std::vector<BrokerId> voters{BrokerId{21}, BrokerId{22}, BrokerId{23}};
   SimNode::Events events;
   events.on_image = [this](BrokerId /*broker*/, const auto& image) { parts_->second_image_seen(image); };
   events.on_gone = [this](BrokerId broker, bool silently) { lose(broker, silently); };
@@ -51,6 +52,7 @@ MirrorScenario::MirrorScenario(Cluster& cluster, const GroupTruth& groups)
     SimNode& node = *parts_->nodes.emplace_back(
         std::make_unique<SimNode>(world, id, voters, ConfigValues(), world.random.next(), events));
     node.configure("standby-in-simulation-", voters, broker_config());
+    node.do_without_bucket();
     node.use_network(parts_->network.of(id));
     parts_->second.add(node);
   }
@@ -110,6 +112,14 @@ void MirrorScenario::see_copies_complete() {
     if (world.clock.now() > deadline) world.trace.violation("copies catch up", unfinished);
     cluster_.run_until([] { return false; }, std::chrono::milliseconds(200));
   }
+}
+
+void MirrorScenario::see_queues_copied(const std::vector<std::string>& groups) {
+  World& world = cluster_.world();
+  world.timers->post([this, groups] { parts_->checks.expect_queues(groups); });
+  cluster_.run_until([] { return false; }, std::chrono::milliseconds(1));
+  if (!cluster_.run_until([this] { return parts_->checks.unequal_queue().empty(); }, seconds(30)))
+    world.trace.violation("a queue's progress is copied", parts_->checks.unequal_queue());
 }
 
 }  // namespace millrace::sim

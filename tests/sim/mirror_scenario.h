@@ -25,6 +25,7 @@ class MirrorScenario {
   void run_with_faults();      // starts the mirror, the switches and the faults, and lets them run for a while
   void see_switches_end();     // ends the random faults first
   void see_copies_complete();  // once the first cluster's clients have ended
+  void see_queues_copied(const std::vector<std::string>& groups);  // once they have drained
 
  private:
   struct Parts;

@@ -39,6 +39,12 @@ bool QueueScenario::reads(const Place& place) const {
   return std::any_of(queues_.begin(), queues_.end(), [&](const Queue& one) { return one.partitions.contains(place); });
 }
 
+std::vector<std::string> QueueScenario::groups() const {
+  std::vector<std::string> names;
+  for (const Queue& queue : queues_) names.push_back(queue.config.group);
+  return names;
+}
+
 void QueueScenario::look() {
   for (QueueChecks* partition : partitions_) partition->log().look();
 }
@@ -118,7 +124,7 @@ void QueueScenario::describe_offsets(Queue& queue) {
 void QueueScenario::see_stuck_record_passed() {
   QueueChecks& partition = *partitions_.front();
   partition.stick();
-  if (!cluster_.run_until([&] { return !partition.has_stuck_record(); }, kQueueWaitMax))
+  if (!cluster_.run_until([&] { return !partition.has_stuck_record(); }, kQueueWaitMax * cluster_.scope().leisure()))
     cluster_.world().trace.violation("a stuck record does not stop its partition", partition.describe());
 }
 

@@ -18,6 +18,7 @@ class QueueScenario {
   QueueScenario(Cluster& cluster, const Clients& clients);
 
   bool reads(const Place& place) const;
+  std::vector<std::string> groups() const;
   void look();
   void image_seen(BrokerId broker, const metadata::ClusterImage& image);
   void given_up(const Place& place, int64_t from);

@@ -39,7 +39,7 @@ constexpr Part kParts[] = {
     {"--wrong-clock", &Scope::has_wrong_clock, "one machine whose clock is wrong by up to 45 days"},
     {"--full-followers", &Scope::has_full_followers, "a follower whose disk is full while its leader deletes records"},
     {"--backup", &Scope::has_backup, "backups, restores and undeletions, tiers and transactions (only on request)"},
-    {"--mirror", &Scope::has_mirror, "a second cluster that mirrors the first, and transactions (only on request)"},
+    {"--mirror", &Scope::has_mirror, "a second cluster that mirrors the first, with transactions, ACLs and schemas"},
     {"--late-writes", &Scope::has_late_writes, "transactions whose abort overtakes a write (only on request)"},
 };
 
@@ -60,9 +60,6 @@ constexpr std::pair<bool Scope::*, bool Scope::*> kApart[] = {
     {&Scope::has_backup, &Scope::is_operated},   // the second cluster has no operator
     {&Scope::has_backup, &Scope::has_balancer},  // topics come and go until the end, so it could not rest
     {&Scope::has_mirror, &Scope::is_operated},
-    {&Scope::has_mirror, &Scope::has_tiers},  // the checks of the bucket know only one cluster
-    {&Scope::has_mirror, &Scope::has_backup},
-    {&Scope::has_mirror, &Scope::has_queues},  // share groups are not copied
 };
 
 bool may_have(const Scope& scope, const Part& part) {
@@ -86,7 +83,7 @@ std::string options_of(const Scope& scope) {
 Scope scope_of(uint64_t seed, Scope asked) {
   Scope scope;
   scope.has_backup = scope.has_tiers = scope.has_transactions = asked.has_backup;
-  if (asked.has_mirror && !asked.has_backup) scope.has_mirror = scope.has_transactions = true;
+  if (asked.has_mirror) scope.has_mirror = scope.has_transactions = true;
   scope.has_transactions |= asked.has_late_writes;
   for (const Part& part : kParts) scope.*part.is_on |= asked.*part.is_on && may_have(scope, part);
   io::sim::SimRandom random(seed * 16);
@@ -95,6 +92,11 @@ Scope scope_of(uint64_t seed, Scope asked) {
       continue;
     if (random.chance(kOneIn) && may_have(scope, part)) scope.*part.is_on = true;
   }
+  // Such a run is several times as long as another one.
+  const auto is_mirror = [](const Part& part) { return part.is_on == &Scope::has_mirror; };
+  if (random.chance(3 * kOneIn) && !scope.has_unclean_elections && options_of(asked).empty() &&
+      may_have(scope, *std::ranges::find_if(kParts, is_mirror)))
+    scope.has_mirror = scope.has_transactions = true;
   return scope;
 }
 

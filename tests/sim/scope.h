@@ -36,7 +36,7 @@ struct Scope {
   bool has_full_followers = false;     // while their leaders delete records
   bool has_wrong_clock = false;        // of one machine, by more than any retention
   bool has_backup = false;             // restores and undeletions; only on request
-  bool has_mirror = false;             // a second cluster, and switches between both; only on request
+  bool has_mirror = false;             // a second cluster, and switches between both
   bool has_late_writes = false;        // aborts that overtake writes; only on request
   bool is_operated = false;            // an operator starts, restarts and moves the brokers
 

@@ -58,6 +58,7 @@ class SimNode {
   bool is_suspended() const { return run_ && world_.clock.now() < suspended_until_; }
   bool is_stopping() const { return is_stopping_; }
   bool is_doomed() const { return run_ != nullptr && dies_after_ != io::sim::SimFileSystem::kNever; }
+  void do_without_bucket() { machine_.has_bucket = false; }
   uint64_t starts() const { return starts_; }
   BrokerRun* run() { return run_.get(); }
   io::sim::SimFileSystem& fs() { return fs_; }

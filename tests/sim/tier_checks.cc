@@ -2,6 +2,7 @@
 
 #include "tests/sim/archive.h"
 #include "tests/sim/cluster.h"
+#include "tests/sim/mirror/site.h"
 
 #include "broker/replication/tiered_log.h"
 
@@ -30,6 +31,8 @@ void TierChecks::look() {
 // Checks and RecordAges judge the starts of topics with a retention limit.
 bool TierChecks::may_start_at(const Place& place, Offset start) const {
   if (start.value() <= cluster_.truth().deletable_below(place)) return true;
+  // A mirror copies a topic again if it must be truncated in the bucket, and saved records keep their offsets.
+  if (place.first.starts_with(kSwitchedTopic) || place.first.starts_with(kSchemasTopic)) return true;
   return std::any_of(cluster_.topics().begin(), cluster_.topics().end(),
                      [&](const SimTopic& topic) { return topic.name == place.first && topic.has_retention(); });
 }
@@ -47,6 +50,8 @@ void TierChecks::look_at_replica(SimNode& node, const Place& place, const Uuid& 
                         ", local start " + std::to_string(at->local_start.value()) + ", remote end " +
                         std::to_string(remote.end().value()) + ", log end " + std::to_string(at->log_end.value()));
   };
+  // With its new tier ID, a topic that is copied again has no uploads before the replicas have dropped their records.
+  if (place.first == kSwitchedTopic && remote.empty()) return;
   if (at->local_start > std::max(at->log_start, remote.end())) violation("only committed uploads are evicted");
   if (!may_start_at(place, at->log_start)) violation("only retention and DeleteRecords advance a log start");
   const bool leads = cluster_.leads_now(node.id(), place);

@@ -78,6 +78,7 @@ PatientClient::Work RestoredCluster::run() {
     co_await client_.expect_offset(each.first, offset);
   }
   for (auto& each : expected_.partitions) {
+    if (each.first.first == "_schemas") continue;  // Only the registry appends to it.
     co_await client_.append(each.first, each.second);
     co_await client_.expect_records(each.first, each.second);
   }

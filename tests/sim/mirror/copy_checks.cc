@@ -58,7 +58,8 @@ void CopyChecks::look() {
 }
 
 void CopyChecks::look_at(const Pair& pair) {
-  const bool is_switched = pair.topic->name.starts_with(kSwitchedTopic);  // its records may be given up
+  const bool is_switched = pair.topic->name.starts_with(kSwitchedTopic) ||
+                           pair.topic->name.starts_with(kSchemasTopic);  // its records may be given up
   for (SimNode* const node : pair.source->nodes()) {
     const auto replica = replica_of(*node, *pair.topic, pair.partition);
     if (replica == nullptr) continue;
@@ -154,11 +155,18 @@ void CopyChecks::compare(const Pair& pair) {
   const Place place = pair.place();
   ReplicaLog original;
   original.read(*pair.source->leader_of(place).find(place.first, place.second));
+  // Records that only the bucket has were compared while they were local.
+  int64_t from = starts_[pair.known()];
+  for (Site* const site : {pair.source, pair.target}) {
+    for (SimNode* const node : site->nodes()) {
+      if (const auto replica = replica_of(*node, *pair.topic, pair.partition))
+        from = std::max(from, replica->offsets_of_log()->local_start.value());
+    }
+  }
   std::optional<ReplicaLog> previous;
   for (const BrokerId id : pair.target->image().find_partition(place.first, PartitionIndex{place.second})->replicas) {
     ReplicaLog copy;
     copy.read(*pair.target->node(id).find(place.first, place.second));
-    const int64_t from = starts_[pair.known()];
     // A former leader may have fetched a batch before the source compacted it, and its successor afterwards.
     std::string wrong = previous && !is_compacted(*pair.topic) ? other_batch(*previous, copy, from) : "";
     if (!wrong.empty()) {

@@ -18,6 +18,9 @@ class CopyChecks {
 
   void start();  // on World::timers
 
+  void expect_queues(std::vector<std::string> groups) { running_.push_back(compare_queues(std::move(groups))); }
+  const std::string& unequal_queue() const { return unequal_queue_; }  // "" once all have been seen equal
+
   // Call the following functions between two steps.
   void look();
   // Once all writes have ended: what a copy still lacks, or "".
@@ -46,6 +49,8 @@ class CopyChecks {
   Work watch_offsets();
   void check_offset(const GroupPlace& place, int64_t offset);
   Work try_to_write();
+  Work compare_queues(std::vector<std::string> groups);
+  io::Task<std::optional<std::map<Place, int64_t>>> queue_starts(Site& site, PatientClient& client, std::string group);
 
   Cluster& cluster_;
   const GroupTruth& groups_;
@@ -55,6 +60,7 @@ class CopyChecks {
   std::map<Place, int64_t> ends_;          // the highest log end of any replica of a copy
   CommittedOffsets offsets_;               // at the second cluster
   std::map<const Site*, std::string> problems_;
+  std::string unequal_queue_ = "no answer";
   std::list<Work> running_;
 };
 

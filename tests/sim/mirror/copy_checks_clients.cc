@@ -4,6 +4,7 @@
 #include "tests/sim/mirror/copy_checks.h"
 
 #include "broker/protocol/hash.h"
+#include "broker/protocol/messages/describe_share_group_offsets.h"
 #include "broker/protocol/messages/offset_fetch.h"
 #include "broker/protocol/messages/produce.h"
 #include "broker/protocol/record_batch.h"
@@ -19,7 +20,7 @@ void CopyChecks::start() {
 
 bool CopyChecks::has_accident(const std::string& topic, const std::string& problem) const {
   const auto says = [&](const char* words) { return problem.find(words) != std::string::npos; };
-  if (says("deleted")) return topic.starts_with("passing-") || topic == "refused";
+  if (says("deleted")) return topic.find('-') != std::string::npos || topic == "refused";  // numbered ones
   if (says("delete.retention.ms")) return topic == "latest" && !cluster_.topic(topic).keeps_tombstones;
   return says("checksum") && (cluster_.scope().has_bit_rot || cluster_.scope().has_disk_errors);
 }
@@ -85,8 +86,8 @@ void CopyChecks::check_offset(const GroupPlace& place, int64_t offset) {
   trace.count("mirror: copied offsets checked");
   const std::string words =
       "group " + place.first + " is at offset " + std::to_string(offset) + " of " + to_string(place.second);
-  if (!groups_.may_have_committed(place.first, place.second, offset))
-    trace.violation("a copied offset was committed at the source", words);
+  if (!groups_.may_have_passed(place.first, place.second, offset))
+    trace.violation("a group has reached a copied offset at the source", words);
   if (offset > ends_[place.second])
     trace.violation("no copied offset is beyond the copy",
                     words + ", which ends at " + std::to_string(ends_[place.second]));
@@ -109,6 +110,39 @@ CopyChecks::Work CopyChecks::try_to_write() {
     if (response && response->responses.at(0).partition_responses.at(0).error_code == 0)
       world.trace.violation("a copy accepts no write", to_string(place));
   }
+}
+
+io::Task<std::optional<std::map<Place, int64_t>>> CopyChecks::queue_starts(Site& site, PatientClient& client,
+                                                                           std::string group) {
+  const std::string offsets(metadata::kOffsetsTopic);
+  protocol::DescribeShareGroupOffsetsRequest request;
+  request.groups.emplace_back().group_id = group;
+  request.groups.back().topics.reset();
+  const Place home{offsets, protocol::coordinator_partition(group, cluster_.topic(offsets).partitions)};
+  const auto response = co_await client.call(site.leader_of(home).id(), 1, request);
+  if (!response || response->groups.at(0).error_code != 0) co_return std::nullopt;
+  std::map<Place, int64_t> starts;
+  for (const auto& topic : response->groups[0].topics) {
+    for (const auto& one : topic.partitions) starts[{topic.topic_name, one.partition_index}] = one.start_offset;
+  }
+  co_return starts;
+}
+
+CopyChecks::Work CopyChecks::compare_queues(std::vector<std::string> groups) {
+  PatientClient &here = first_.new_client("queues"), &there = second_.new_client("queues");
+  while (!groups.empty()) {
+    co_await here.pause();
+    auto asking = queue_starts(first_, here, groups.back());
+    const auto original = co_await asking;
+    auto asking_again = queue_starts(second_, there, groups.back());
+    const auto copy = co_await asking_again;
+    unequal_queue_ = "group " + groups.back() + "; " + problems_[&second_];
+    if (!original || copy != original) continue;
+    cluster_.world().trace.count("mirror: start offsets of share groups compared", copy->size());
+    groups.pop_back();
+  }
+  unequal_queue_.clear();
+  co_return {};
 }
 
 }  // namespace millrace::sim

@@ -10,7 +10,7 @@ void ReplicaLog::read(replication::Partition& replica, int reads_max) {
   constexpr size_t kBytesMax = 10'000;  // brokers check reads of this size
   const Result<replication::PartitionOffsets> at = replica.offsets_of_log();
   if (!at) return;
-  end = std::max(end, at->log_start.value());
+  end = std::max(end, at->local_start.value());
   for (; reads_max > 0 && end < at->high_watermark.value(); --reads_max) {
     const auto fetched = replica.fetch(Offset{end}, kBytesMax, true, replication::IsolationLevel::read_uncommitted,
                                        kNoLeaderEpoch, SIZE_MAX, replication::ReadFrom::any_replica);

@@ -15,7 +15,8 @@
 namespace millrace::sim {
 
 inline constexpr const char* kMirrorName = "standby";      // in both clusters
-inline constexpr const char* kSwitchedTopic = "accounts";  // the only topic that is promoted
+inline constexpr const char* kSwitchedTopic = "accounts";  // It is promoted, and so is the next one.
+inline constexpr const char* kSchemasTopic = "_schemas";
 inline constexpr int32_t kSwitchedPartitions = 2;
 
 // The committed batches of a replica that have records.

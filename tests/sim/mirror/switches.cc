@@ -27,6 +27,7 @@ void Switches::start() { running_.emplace(run()); }
 
 void Switches::images_changed() {
   for (Side& side : sides_) {
+    permissions_.image_changed(side.site);
     const metadata::MirroredTopic* const entry = side.site.entry(kSwitchedTopic);
     const bool was_copy = side.step.starts_with("stage 0");
     side.is_writable = side.site.is_writable(kSwitchedTopic);
@@ -59,6 +60,7 @@ Switches::Work Switches::run() {
   co_await create();
   sides_[0].writers.start(sides_[1].writers);
   sides_[1].writers.start(sides_[0].writers);
+  for (Side& side : sides_) registrations_.start(side.site);
   std::vector<Kind> kinds{Kind::planned, Kind::planned, Kind::forced, Kind::forced};
   kinds.push_back(world_.random.chance(4) ? Kind::abandoned : Kind::forced);
   co_await settle();
@@ -68,6 +70,7 @@ Switches::Work Switches::run() {
     kinds.pop_back();
   }
   client_.begin("stops the producers");
+  registrations_.stop();
   for (Side& side : sides_) side.writers.stop();
   while (!sides_[0].writers.have_stopped() || !sides_[1].writers.have_stopped()) co_await client_.pause();
   co_return {};
@@ -76,7 +79,7 @@ Switches::Work Switches::run() {
 Switches::Work Switches::create() {
   constexpr int16_t kCreateVersion = 5;
   Site &source = sides_[0].site, &target = sides_[1].site;
-  client_.begin("creates the topic and the mirror");
+  client_.begin("creates the topic");
   protocol::CreateTopicsRequest topics;
   topics.timeout_ms = static_cast<int32_t>(kTimeout.count());
   topics.topics.push_back({.name = kSwitchedTopic, .num_partitions = kSwitchedPartitions, .replication_factor = 3});
@@ -85,15 +88,29 @@ Switches::Work Switches::create() {
     (void)co_await client_.call(source.any_node().id(), kCreateVersion, topics);
     co_await client_.pause();
   }
+  co_await registrations_.register_first(source, client_);
+  copies_acls_ = !world_.random.chance(4);
+  if (copies_acls_) co_await permissions_.create_wildcard(source);
   // A mirror that begins late finds gaps, and log starts above zero.
   if (world_.random.chance(2)) co_await client_.pause(some_ms(world_, 2000, 8000));
+  Work creating = create_mirror(source, target, ".*");
+  co_await creating;
+  if (!copies_acls_) co_return {};  // The first switch then creates the other mirror.
+  Work reversing = create_mirror(target, source, std::string(kSwitchedTopic) + "," + kSchemasTopic);
+  co_await reversing;
+  co_return {};
+}
+
+Switches::Work Switches::create_mirror(Site& source, Site& target, std::string topics) {
+  client_.begin("creates the mirror of " + target.name());
   std::string addresses;
   for (const SimNode* const node : source.nodes())
     addresses += (addresses.empty() ? "broker:" : ",broker:") + std::to_string(port_of(node->id(), kClientPort));
   namespace keys = protocol::mirror_property;
   protocol::ManageMirrorsRequest request;
   request.properties.push_back({std::string(keys::kSource), addresses});
-  request.properties.push_back({std::string(keys::kTopics), ".*"});
+  request.properties.push_back({std::string(keys::kTopics), std::move(topics)});
+  if (copies_acls_) request.properties.push_back({std::string(keys::kCopiesAcls), "true"});
   request.properties.push_back({std::string(keys::kGroups), ".*"});
   while (find_mirror(target.image(), kMirrorName) == nullptr) {
     auto creating = target.manage(protocol::MirrorAction::put, request);
@@ -105,10 +122,13 @@ Switches::Work Switches::create() {
 }
 
 bool Switches::is_steady() {
-  const metadata::MirroredTopic* const leading = primary().site.entry(kSwitchedTopic);
-  const metadata::MirroredTopic* const following = standby().site.entry(kSwitchedTopic);
-  return primary().is_writable && (leading == nullptr || leading->message == Message::none) && following != nullptr &&
-         following->stage == Stage::copying && following->message == Message::none;
+  const auto is_copied = [this](const char* topic) {
+    const metadata::MirroredTopic* const leading = primary().site.entry(topic);
+    const metadata::MirroredTopic* const following = standby().site.entry(topic);
+    return primary().site.is_writable(topic) && (leading == nullptr || leading->message == Message::none) &&
+           following != nullptr && following->stage == Stage::copying && following->message == Message::none;
+  };
+  return is_copied(kSwitchedTopic) && is_copied(kSchemasTopic);
 }
 
 // Waits until one cluster accepts records, and the other one copies them.
@@ -151,17 +171,22 @@ Switches::Work Switches::switch_over(Kind kind) {
     co_await from.consumer.commit(place, committed);
   }
 
+  if (copies_acls_) co_await permissions_.grant(from.site, to.site);
+
   client_.begin("promotes " + to.site.name() + " in a " + name + " switch");
   kind_ = kind;
   crashes_left_ = static_cast<int>(world_.random.below(3)) + (kind == Kind::abandoned ? 1 : 0);
-  if (kind == Kind::forced) from.writers.note_force();
+  if (kind == Kind::forced) {
+    from.writers.note_force();
+    registrations_.note_force(true);
+  }
   if (kind == Kind::forced && !world_.random.chance(3)) {
     auto separating = client_.between_steps([this] { faults_.separate(some_ms(world_, 500, 6000)); });
     co_await separating;
     co_await client_.pause(some_ms(world_, 0, 500));
   }
   protocol::ManageMirrorsRequest request;
-  request.topic_names.emplace_back(kSwitchedTopic);
+  request.topic_names = {kSwitchedTopic, kSchemasTopic};
   request.force = kind == Kind::forced;
   request.waits = kind == Kind::planned;
   for (std::string refusal = "?"; !refusal.empty();) {
@@ -178,7 +203,12 @@ Switches::Work Switches::switch_over(Kind kind) {
     client_.begin("expects offset " + std::to_string(committed) + " of the group at the new primary");
     co_await to.consumer.expect_offset(place, committed);
   }
+  if (kind == Kind::planned) co_await registrations_.expect_all(to.site, client_);
+  if (kind == Kind::abandoned) co_await settle();
+  if (copies_acls_) co_await permissions_.revoke(kind == Kind::abandoned ? primary().site : to.site);
   co_await settle();
+  if (kind == Kind::forced) registrations_.note_force(false);
+  if (copies_acls_) co_await permissions_.see_revoked(standby().site);
   crashes_left_ = 0;
   kind_ = Kind::planned;
   world_.trace.count("mirror: " + name + " switches");
@@ -192,11 +222,13 @@ void Switches::compare() {
       if (const auto replica = site.leader_of({topic, p}).find(topic, p)) log.read(*replica);
       return log;
     };
-    const ReplicaLog log = read(primary().site, kSwitchedTopic);
+    const ReplicaLog log = read(sides_[1].site, kSwitchedTopic);  // It equals the other one, and is never tiered.
     for (Side& side : sides_) {
       std::vector<ReplicaLog> saved;
       for (const auto& [name, topic] : side.site.image().topics()) {
-        if (name.starts_with(std::string(kSwitchedTopic) + ".diverged.")) saved.push_back(read(side.site, name));
+        if (!name.starts_with(std::string(kSwitchedTopic) + ".diverged.")) continue;
+        saved.push_back(
+            read(sides_[1].site.image().find_topic(topic->id) != nullptr ? sides_[1].site : side.site, name));
       }
       side.writers.expect_records(p, log, saved);
     }

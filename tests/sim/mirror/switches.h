@@ -3,6 +3,8 @@
 #include <array>
 #include <optional>
 
+#include "tests/sim/mirror/permissions.h"
+#include "tests/sim/mirror/registrations.h"
 #include "tests/sim/mirror/site_faults.h"
 #include "tests/sim/mirror/writers.h"
 
@@ -38,6 +40,7 @@ class Switches {
   Side& standby() { return sides_[sides_[0].is_writable ? 1 : 0]; }
   Work run();
   Work create();
+  Work create_mirror(Site& source, Site& target, std::string topics);
   Work settle();
   bool is_steady();
   Work switch_over(Kind kind);
@@ -47,6 +50,9 @@ class Switches {
   SiteFaults& faults_;
   std::array<Side, 2> sides_;
   PatientClient& client_;
+  Permissions permissions_{client_};
+  Registrations registrations_;
+  bool copies_acls_ = false;  // in both directions
   Kind kind_ = Kind::planned;
   TimePoint progressed_{};
   int crashes_left_ = 0;
