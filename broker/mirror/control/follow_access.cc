@@ -57,8 +57,15 @@ AccessHere access_here(const Watch& watch, const Spec& spec, const metadata::Clu
   for (const auto& each : watch.groups) {
     if (spec.has_group(each.first)) here.groups.insert(each.first);
   }
-  const size_t others =
-      (image.acls ? image.acls->all.size() : 0) - (mirror.acls.size() - revoked_acls(image, mirror).size());
+  size_t others = 0;
+  if (image.acls) {
+    for (const auto& each : image.acls->all) {
+      const Acl& acl = each.first;
+      if (here.copied.contains(acl)) continue;
+      ++others;
+      if (acl.allows && (acl.is_prefix || acl.name == "*")) here.own_patterns.insert(acl);
+    }
+  }
   here.room = std::min(here.room, metadata::kAclsMax - std::min(others, metadata::kAclsMax));
   return here;
 }

@@ -37,7 +37,8 @@ Task<std::vector<std::string>> configured_groups(const Watch& watch, Source& sou
   co_return result;
 }
 
-Result<ConfigValues> config_in(const Spec& spec, const protocol::DescribeConfigsResponse::DescribeConfigsResult& told) {
+Result<ConfigValues> config_in(const Watch& watch,
+                               const protocol::DescribeConfigsResponse::DescribeConfigsResult& told) {
   TRY(check_code(told.error_code, "reading it at the source needs DescribeConfigs on the group"));
   ConfigValues config;
   for (const auto& one : told.configs) {
@@ -47,8 +48,12 @@ Result<ConfigValues> config_in(const Spec& spec, const protocol::DescribeConfigs
   }
   // No ACL applies when brokers write dead letters, so the source must not choose a topic of somebody else.
   const auto letters = config.find("errors.deadletterqueue.topic.name");
-  if (letters != config.end() && !trim(letters->second).empty() && !spec.has_topic(trim(letters->second)))
-    return Error{Errc::io, "the mirror does not select its dead-letter topic " + letters->second};
+  if (letters == config.end() || trim(letters->second).empty()) return config;
+  const metadata::ImagePointer image = watch.context.image();
+  const metadata::TopicImage* const topic = image->find_topic(trim(letters->second));
+  const MirroredTopic* const entry = topic == nullptr ? nullptr : find_mirrored(*image, topic->id);
+  if (entry == nullptr || entry->mirror != watch.name)
+    return Error{Errc::io, "the mirror does not copy its dead-letter topic " + letters->second};
   return config;
 }
 
@@ -99,7 +104,7 @@ Task<Status> follow_group_configs(Watch& watch, Source& source) {
     std::map<std::string, ConfigValues> read;
     for (const auto& told : response.results) {
       const std::string& group = told.resource_name;
-      const Result<ConfigValues> config = config_in(source.access().spec, told);
+      const Result<ConfigValues> config = config_in(watch, told);
       if (!config) fail(group, config.error());
       if (!config || !std::ranges::binary_search(names, group) || !read.emplace(group, *config).second) continue;
       const ConfigValues* const here = image->group_configs ? image->group_configs->find(group) : nullptr;

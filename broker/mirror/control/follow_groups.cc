@@ -127,6 +127,8 @@ class Calls {
       if (call.step == Step::forget || call.step == Step::forget_shares) continue;  // The next search repeats it.
       const Status taken = outcomes ? take_outcomes(watch, call.groups, *outcomes, final) : outcomes.error();
       if (!taken) result = taken;
+      if (!outcomes && outcomes.error().code == Errc::unsupported_version)
+        result = Error{Errc::would_block, "share groups are copied only once all brokers have been upgraded"};
     }
     co_return result;
   }
@@ -199,6 +201,34 @@ Task<std::vector<GroupHere>> look_for_deleted_groups(Watch& watch, const Spec& s
   co_return *std::move(here);
 }
 
+// A deleted topic takes its offsets with it, but its copy keeps them. So an offset counts as deleted only if the source
+// still shows the topic afterwards. Unless a promotion waits, two searches must agree, because a broker can lag.
+Task<std::vector<GroupHere>> confirm_deletions(Watch& watch, Source& source, const GroupReading& reading,
+                                               std::vector<GroupHere> here) {
+  std::erase_if(here, [&](const GroupHere& one) { return deleted_items(one, reading).empty(); });
+  if (here.empty()) {
+    if (!watch.looks_for_deleted_groups) watch.missing_offsets.clear();
+    co_return here;
+  }
+  std::vector<std::string> names;
+  for (const auto& each : reading.topics) names.push_back(each.second->name);
+  Task<Result<SourceView>> viewing = source.view(std::move(names));
+  const Result<SourceView> view = co_await viewing;
+  std::set<Uuid> present;
+  for (const auto& each : reading.topics) {
+    if (view && view->find(each.second->name, each.second->source_id) != nullptr) present.insert(each.second->id);
+  }
+  const auto before = std::exchange(watch.missing_offsets, {});
+  std::erase_if(here, [&](const GroupHere& one) {
+    if (!present.contains(one.topic)) return true;
+    if (reading.final.contains(one.topic) || before.contains({one.group, one.topic})) return false;
+    watch.missing_offsets.emplace(one.group, one.topic);
+    return true;
+  });
+  if (!watch.missing_offsets.empty()) watch.looks_for_deleted_groups = true;
+  co_return here;
+}
+
 }  // namespace
 
 std::optional<Commit> choose_commit(SourceGroup::Position& position, Offset limit) {
@@ -254,6 +284,8 @@ Task<Status> follow_groups(Watch& watch, Source& source, const SourceView& view,
   std::map<std::string, bool> expected;
   for (const GroupHere& group : here) expected[group.group] = group.is_share;
   co_await read_groups(watch, source, view, expected, reading);
+  Task<std::vector<GroupHere>> confirming = confirm_deletions(watch, source, reading, here);
+  const std::vector<GroupHere> deleted = co_await confirming;
   const SurveyPointer survey = co_await watch.survey();
   // What was read before the last offsets of a promotion must not be committed after them.
   if (watch.final_group_copies != final_copies) co_return Errc::conflict;
@@ -265,7 +297,7 @@ Task<Status> follow_groups(Watch& watch, Source& source, const SourceView& view,
       co_return Error{Errc::would_block, "a leader has not reported"};
   }
   remember(watch, reading);
-  CO_TRY(co_await commit_groups(watch, reading, here, *survey));
+  CO_TRY(co_await commit_groups(watch, reading, deleted, *survey));
   co_return source.access().spec.groups.is_empty() ? ok() : reading.outcome;
 }
 

@@ -3,6 +3,7 @@
 
 #include "broker/base/printable.h"
 #include "broker/base/strings.h"
+#include "broker/metadata/image/features.h"
 #include "broker/mirror/control/promotion.h"
 
 namespace millrace::mirror {
@@ -74,7 +75,9 @@ std::string Promotion::why_behind(const PartitionId& id, const PartitionReport* 
     return report->problem;
   if (!is_at_source(id)) return "";  // it was added here while this cluster was the primary
   if (!report->is_checked) return "it has not been compared with the source yet";
-  if (find_mirrored(*image_, id.first)->gaps_to(id.second) > Offset{0}) return kKeysUnchecked;
+  if (version_level(*image_) >= metadata::kCheckedCopiesLevel &&
+      find_mirrored(*image_, id.first)->gaps_to(id.second) > Offset{0})
+    return kKeysUnchecked;
   const Lag lag = lag_of(watch_, id, *report);
   if (ends == nullptr)
     return lag.ms <= kLagMaxMs || lag.offsets == 0 ? "" : "it lags by " + std::to_string(lag.ms / 1000) + " s";

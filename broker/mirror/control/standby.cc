@@ -15,6 +15,11 @@ namespace keys = protocol::mirror_property;
 
 static_assert(static_cast<int8_t>(Message::follow) == static_cast<int8_t>(protocol::HandOver::follow));
 
+// Earlier releases would take a list for one regular expression.
+std::string without_lists(std::string_view name, const std::string& value) {
+  return name.ends_with(".pattern") || name.ends_with(".exclude") ? protocol::pattern_of_list(value) : value;
+}
+
 // For a mirror in the other direction. Credentials are never sent, because the source is not trusted with them.
 std::vector<Request::MirrorProperty> properties_for_source(const metadata::ClusterImage& image, const Mirror& mirror) {
   std::vector<std::string> addresses;
@@ -26,7 +31,7 @@ std::vector<Request::MirrorProperty> properties_for_source(const metadata::Clust
   for (const auto& [name, value] : mirror.properties) {
     if (name.starts_with("topics.") || name.starts_with("groups.") || name == keys::kTenantPrefixes ||
         name == keys::kBytesPerSecond)
-      properties.push_back({name, value});
+      properties.push_back({name, without_lists(name, value)});
   }
   return properties;
 }
@@ -76,8 +81,10 @@ const Mirror* find_mirror_back(const metadata::ClusterImage& image, const Reques
 bool has_same_groups(const Mirror& mirror, const Request& request) {
   ConfigValues own = mirror.properties, told;
   for (const Request::MirrorProperty& property : request.properties) told[property.name] = property.value;
-  for (ConfigValues* const values : {&own, &told})
+  for (ConfigValues* const values : {&own, &told}) {
     std::erase_if(*values, [](const auto& each) { return !each.first.starts_with("groups.") || each.second.empty(); });
+    for (auto& [name, value] : *values) value = without_lists(name, value);
+  }
   return own == told;
 }
 

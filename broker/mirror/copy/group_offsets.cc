@@ -153,8 +153,8 @@ Task<CommitOutcome> forget_copy(const Context& context, GroupCopy group) {
   for (const auto& topic : stored.topics) {
     count += topic.second.size();
     for (const auto& one : topic.second) {
-      if (one.second.is_copied && deleted.contains({one.second.topic_id, one.first}))
-        command.items.emplace_back(topic.first, one.first);
+      if (!one.second.is_copied) co_return CommitOutcome::done;  // The group has moved, and needs all its offsets.
+      if (deleted.contains({one.second.topic_id, one.first})) command.items.emplace_back(topic.first, one.first);
     }
   }
   if (command.items.empty()) co_return CommitOutcome::done;

@@ -25,6 +25,7 @@ class KeyCheck {
       : context_(context), source_(source), pace_(pace), copy_(copy), at_source_(copy.at_source()) {}
 
   Task<Result<std::optional<Offset>>> run() {
+    CO_TRY_ASSIGN(has_no_gaps_, co_await source_.has_mirrors());
     Task<Result<SourceView>> viewing = source_.view(std::vector{at_source_.topic});
     CO_TRY_ASSIGN(const SourceView view, co_await viewing);
     const SourceTopic* const topic = view.find(at_source_.topic, copy_.source_id());
@@ -147,7 +148,7 @@ class KeyCheck {
       if (fetched_to_ > from) co_return true;
       if (++empty_answers < kEmptyAnswersMax) continue;
       // Before Kafka 4.0, compaction could remove the last batch. Other topics may be waiting for the source's bucket.
-      if (!fetched.records.empty() || !copy_.is_compacted())
+      if (!fetched.records.empty() || !copy_.is_compacted() || has_no_gaps_)
         co_return Error{Errc::io, "the source returns no records at offset " + text_of(from)};
       fetched_to_ = source_end_;
       co_return true;
@@ -169,6 +170,7 @@ class KeyCheck {
   Pace& pace_;
   const PartitionCopy& copy_;
   SourcePartition at_source_;
+  bool has_no_gaps_ = false;  // as in Millrace, which also tiers compacted topics
   BrokerId leader_ = kNoBroker;
   Offset compared_to_{0};
   Offset source_start_{0}, source_end_ = kNoOffset;

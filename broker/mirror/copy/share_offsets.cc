@@ -74,7 +74,11 @@ Task<CommitOutcome> forget_share_copy(const Context& context, GroupCopy group) {
   }
   size_t begun = 0;
   for (const auto& each : offsets.topics) {
-    for (const auto& partition : each.second) begun += partition.head.start == kNoOffset ? 0 : 1;
+    for (const auto& partition : each.second) {
+      if (partition.head.start == kNoOffset) continue;
+      if (!partition.head.is_copied()) co_return CommitOutcome::done;  // The group has moved.
+      ++begun;
+    }
   }
   if (begun != 0 && begun == command.items.size()) co_return co_await remove_group(context, std::move(group.group));
   co_return co_await change_share_offsets(context, std::move(command));
