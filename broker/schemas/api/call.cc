@@ -25,9 +25,13 @@ RestResponse refusal(Code code, std::string_view message) {
 
 bool Call::pauses() {
   constexpr int64_t kStepsOfATurn = 1'000'000;
-  if (!pause_at) pause_at = progress.steps_left - kStepsOfATurn;
-  is_paused = is_paused || (progress.steps_left < *pause_at && progress.steps_left > 0);
-  return is_paused;
+  if (!pause_at) {
+    setup_steps = std::max<int64_t>(progress.steps_before_turn - progress.steps_left, 0);
+    pause_at = progress.steps_left - std::max(kStepsOfATurn, setup_steps);
+  }
+  if (is_paused || progress.steps_left >= *pause_at || progress.steps_left <= 0) return is_paused;
+  progress.steps_before_turn = progress.steps_left += setup_steps;
+  return is_paused = true;
 }
 
 Error Call::fail(Code why, std::string message) {

@@ -21,6 +21,8 @@ inline constexpr std::string_view kGlobalContext = ":.__GLOBAL:";
 // what it keeps. The other results of its work stay in the entries.
 struct Progress {
   int64_t steps_left = 10 * kComparisonStepsMax;
+  int64_t steps_before_turn = steps_left;
+  int32_t highest_version = INT32_MAX;        // that a search by metadata has yet to see
   size_t next_context = 1;                    // of a look-up
   std::unordered_set<uint64_t> unreadable{};  // serials
   std::string basis{};                        // all that the following depend on
@@ -47,6 +49,7 @@ struct Call {
   bool is_guess = false;                // The response might differ if the store had more schemas.
   Code code = Code::bad_request;        // of the latest fail()
   bool is_paused = false;               // The response and the records mean nothing.
+  int64_t setup_steps = 0;              // before the first call of pauses(), which each turn repeats
   std::optional<int64_t> pause_at{};    // steps
 
   // Call it before the work on each stored schema, and leave that out if it returns true. The first time it does not.

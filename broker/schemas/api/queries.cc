@@ -260,8 +260,14 @@ Result<std::string> get_version_with_metadata(Call& call) {
   for (const auto& [name, value] : call.route.parameters) {
     if (name == "key" || name == "value") (name == "key" ? keys : values).push_back(value);
   }
+  constexpr size_t kKeysMax = 32;
+  if (keys.size() > kKeysMax) return call.fail(Code::bad_request, "A request can name at most 32 keys.");
   const Versions& versions = call.store.versions(subject);
   for (auto at = versions.rbegin(); at != versions.rend(); ++at) {
+    if (at->first > call.progress.highest_version) continue;
+    if (call.pauses()) return Errc::would_block;
+    call.progress.highest_version = at->first - 1;
+    call.progress.steps_left -= static_cast<int64_t>(at->second.entry->definition.metadata.size());
     const JsonNode metadata = object_of(at->second.entry->definition.metadata);
     const JsonNode* const properties = member(metadata, "properties");
     bool matches = properties != nullptr && (!at->second.is_deleted || call.flag("deleted"));
@@ -301,10 +307,12 @@ Result<std::string> get_schemas(Call& call) {
     const auto* const latest = latest_of(subject->second, filter.deleted);
     for (const auto& one : subject->second) {
       if (!filter.shows(one.second.is_deleted) || (latest_only && &one != latest)) continue;
-      if ((!rule_type.empty() && !has_rule_of_type(one.second.entry->definition, rule_type)) || page.skips()) continue;
       if (call.progress.steps_left < steps_min)
         return call.fail(Code::bad_request,
                          "The list takes too long. Request it in pages with the parameters offset and limit.");
+      if (!rule_type.empty())
+        call.progress.steps_left -= static_cast<int64_t>(one.second.entry->definition.rule_set.size() / 2);
+      if ((!rule_type.empty() && !has_rule_of_type(one.second.entry->definition, rule_type)) || page.skips()) continue;
       TRY_ASSIGN(const std::string json, describe_version(call, subject->first, one.first, one.second));
       page.add(json);
     }

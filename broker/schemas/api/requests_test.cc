@@ -136,7 +136,10 @@ TEST_F(Requests, references_count_against_the_limit_of_elements) {
   given("one", avro(table));
   EXPECT_GT(id_in(offer("a", avro("'T'", {{"T", "one", 1}}))), 0);
   EXPECT_THAT(offer("b", avro("'T'", {{"T", "one", 1}, {"U", "one", 1}})), HasSubstr("more than 200000 JSON values"));
-  EXPECT_THAT(offer("b", proto(repeated("message M@{}", 60'000))), HasSubstr("more than 200000 tokens"));
+  const Definition large = proto(repeated("message M@{}", 60'000));
+  EXPECT_THAT(offer("b", large), HasSubstr("more than 200000 tokens"));
+  EXPECT_THAT(get("/schemas/ids/" + std::to_string(given("imported", large)), "format=serialized").substr(0, 20),
+              HasSubstr("guid"));
   EXPECT_EQ(send({"POST", "/subjects/b/versions", "", "[" + repeated("0,", 200'000) + "0]"}).status, 413);
 }
 

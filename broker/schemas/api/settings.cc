@@ -181,8 +181,8 @@ Result<std::string> delete_mode(Call& call) {
   const std::string& scope = call.route.subject;
   if (call.flag("recursive") && unqualified(scope).empty()) {
     call.summary = "remove " + setting_name(Key::Kind::mode, scope) + " and those of its subjects";
-    for (const auto& [subject, versions] : call.store.subjects()) {
-      if (is_in_scope(subject, scope) && call.store.setting(Key::Kind::mode, subject) != nullptr)
+    for (const std::string& subject : call.store.scopes_with_mode()) {
+      if (subject != scope && is_in_scope(subject, scope))
         call.store.add_tombstones({Key::Kind::mode, subject}, call.records);
     }
   }

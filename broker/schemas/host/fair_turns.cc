@@ -17,7 +17,7 @@ void FairTurns::release(Duration work) {
   constexpr Duration kLeastWork = std::chrono::microseconds(10), kLongTurn = std::chrono::milliseconds(20),
                      kPauseMax = std::chrono::milliseconds(50);
   User& user = *std::exchange(holder_, nullptr);
-  user.used += std::max(work, kLeastWork);
+  user.used += std::max({work, clock_.now() - held_since_, kLeastWork});
   user.had_long_turn = work > kLongTurn;
   if (user.had_long_turn) short_turns_until_ = clock_.now() + std::min(work / 8, kPauseMax);
   admit();
@@ -44,6 +44,7 @@ void FairTurns::admit() {
     });
   }
   if (holder_ == nullptr) return;
+  held_since_ = clock_.now();
   holder_->waiting.front()({});
   holder_->waiting.pop_front();
 }

@@ -10,7 +10,7 @@
 
 namespace millrace::schemas {
 
-// Admits one coroutine at a time, so that all users who wait get the same share of the working time. Used on the loop.
+// Admits one coroutine at a time, so that all users who wait get the same share of the time. Used on the loop.
 class FairTurns {
  public:
   FairTurns(io::EventLoop& loop, const Clock& clock) : loop_(loop), clock_(clock) {}
@@ -31,6 +31,7 @@ class FairTurns {
   const Clock& clock_;
   std::map<std::string, User> users_;
   User* holder_ = nullptr;
+  TimePoint held_since_{};
   Duration least_used_{};  // by the users who wait. A user who arrives begins with it, and so saves nothing up.
   // A request takes several turns and calls. After a long turn, there is time for a whole request of another user.
   TimePoint short_turns_until_{};

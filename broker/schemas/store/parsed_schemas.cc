@@ -49,7 +49,8 @@ Result<ParsedSchemas::Kept> ParsedSchemas::parse_with(const Entry& entry, Preced
                                                       int64_t& steps_left) {
   if (steps_left <= 0) return Error{Errc::message_too_large, "one request cannot parse and compare so many schemas"};
   const Definition& own = entry.definition;
-  steps_left -= steps_to_parse(own.type, own.bytes(), std::min(entry.elements(), kElementsMax));
+  steps_left -= steps_to_parse(own.type, own.bytes(),
+                               entry.serial == 0 ? std::min(entry.elements(), kElementsMax) : entry.elements());
   const StoredTargets stored{store_};
   TRY_ASSIGN(const StoredList::Targets targets, StoredList::of(stored, entry, precedence));
   std::vector<Source> sources;
@@ -63,7 +64,8 @@ Result<ParsedSchemas::Kept> ParsedSchemas::parse_with(const Entry& entry, Preced
     steps_left -= steps_to_parse(own.type, target->definition.bytes(), 0);
     steps_of_sources += steps_to_parse(own.type, 0, target->elements());
   }
-  if (elements > kElementsMax) {
+  // An import or an earlier release may have stored a larger one.
+  if (elements > kElementsMax && entry.serial == 0) {
     return Error{Errc::message_too_large, "with its references, it has more than " + std::to_string(kElementsMax) +
                                               (own.type == Type::protobuf ? " tokens" : " JSON values")};
   }

@@ -10,7 +10,7 @@
 
 namespace millrace::schemas {
 
-inline constexpr size_t kElementsMax = 200'000;  // of a schema with its references; see count_elements()
+inline constexpr size_t kElementsMax = 200'000;  // of a new schema with its references; see count_elements()
 
 // Parses schemas together with their references in one store, and keeps those that were used lately. Parsing counts
 // against the steps of a request. The errors are those of parse(). Not thread-safe.

@@ -218,6 +218,12 @@ const std::string* Store::setting(Key::Kind kind, std::string_view scope) const 
   return found == all.end() ? nullptr : &found->second.json;
 }
 
+std::vector<std::string> Store::scopes_with_mode() const {
+  std::vector<std::string> scopes;
+  for (const auto& each : modes_) scopes.push_back(each.first);
+  return scopes;
+}
+
 Entries Store::listed(const Index& index, uint64_t value) {
   Entries found;
   if (index.empty() || index.rbegin()->first.first < value) return found;  // as for each new ID of a load

@@ -50,6 +50,7 @@ class Store {
   int32_t highest_id(std::string_view context) const;
   const Takeover& takeover() const { return takeover_; }
   const std::string* setting(Key::Kind kind, std::string_view scope) const;  // the value of a config or a mode
+  std::vector<std::string> scopes_with_mode() const;
 
   std::string resolve(const std::string& subject) const;  // follows an alias
 

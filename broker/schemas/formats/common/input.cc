@@ -31,6 +31,7 @@ Status NameBudget::spend(size_t bytes) {
     return Error{Errc::message_too_large, "the full names are more than " + std::to_string(kFactor) +
                                               " times as long as the text; shorten the namespace or package"};
   left_ -= bytes;
+  spent_ += bytes;
   return ok();
 }
 

@@ -23,10 +23,11 @@ class NameBudget {
  public:
   void add_text(size_t bytes) { left_ += kSpareBytes + kFactor * bytes; }
   Status spend(size_t bytes);
+  size_t spent() const { return spent_; }
 
  private:
   static constexpr size_t kFactor = 16, kSpareBytes = size_t{16} << 10;
-  size_t left_ = 0;
+  size_t left_ = 0, spent_ = 0;
 };
 
 size_t bytes_of(const std::vector<std::string>& texts);  // of their memory

@@ -2,6 +2,7 @@
 #include "broker/schemas/formats/common/input.h"
 #include "broker/schemas/formats/protobuf/file.h"
 #include "broker/schemas/formats/protobuf/protobuf.h"
+#include "broker/schemas/formats/protobuf/protobuf_parser.h"
 
 namespace millrace::schemas {
 namespace {
@@ -52,6 +53,12 @@ class ProtoChecker final : public Checker {
   static std::string_view name_in_package(const pb::Descriptor& message) {
     const std::string& package = message.file()->package();
     return std::string_view(message.full_name()).substr(package.empty() ? 0 : package.size() + 1);
+  }
+
+  // A message may move to another package. But the two built-in ones named Decimal, for example, mean different things.
+  static bool is_same_message(const pb::Descriptor& one, const pb::Descriptor& other) {
+    if (one.file()->pool() == &built_in_protos() && other.file()->pool() == &built_in_protos()) return &one == &other;
+    return name_in_package(one) == name_in_package(other);
   }
 
   void check_files(const pb::FileDescriptor& reader, const pb::FileDescriptor& writer) {
@@ -107,9 +114,8 @@ class ProtoChecker final : public Checker {
     const Field::Type type = family(read.type());
     const bool is_message = type == Field::TYPE_MESSAGE || type == Field::TYPE_GROUP;
     if (type != family(written.type()) ||
-        (is_message &&
-         (read.is_map() != written.is_map() ||
-          (!read.is_map() && name_in_package(*read.message_type()) != name_in_package(*written.message_type()))))) {
+        (is_message && (read.is_map() != written.is_map() ||
+                        (!read.is_map() && !is_same_message(*read.message_type(), *written.message_type()))))) {
       if (refuse())
         report(proto_name(read), contrast("the type of " + named(read), described(read), described(written)),
                "Keep the old type, and use a new number for the new one.");

@@ -43,6 +43,7 @@ class ProtoTextLimits {
 class ProtoFileLimits {
  public:
   Status add(const pb::FileDescriptorProto& file, size_t text_bytes);
+  size_t name_bytes() const { return names_.spent(); }
 
  private:
   using Ranges = std::vector<std::pair<int64_t, int64_t>>;  // without their ends

@@ -91,7 +91,8 @@ class ParsedProtobuf final : public Schema {
     ProtoFileLimits limits = schema->imports_->limits;
     TRY_ASSIGN(schema->own_, add_proto_file({schema->imports_->free_name, text}, schema->pool_, limits, strictness));
     schema->given_ = text;
-    schema->bytes_ = imports_bytes + kProtoPoolBytes + bytes_for(text);
+    schema->bytes_ =
+        imports_bytes + kProtoPoolBytes + bytes_for(text) + limits.name_bytes() - schema->imports_->limits.name_bytes();
     return SchemaPointer(schema);
   }
   static size_t bytes_for(std::string_view text) {
@@ -170,7 +171,7 @@ Result<SchemaPointer> parse_protobuf(std::string_view text, const std::vector<So
     bytes += ParsedProtobuf::bytes_for(source.text);
   }
   while (names.contains(imports->free_name)) imports->free_name += '_';
-  return ParsedProtobuf::load(imports, bytes, text, strictness);
+  return ParsedProtobuf::load(imports, bytes + imports->limits.name_bytes(), text, strictness);
 }
 
 Result<SchemaPointer> parse_protobuf_beside(const Schema& sibling, std::string_view text, Strictness strictness) {

@@ -115,6 +115,9 @@ TEST_F(ProtobufFormat, AnImportedMessageMayMoveToAnotherPackage) {
   };
   EXPECT_EQ(findings(*schema("billing", "int64"), *schema("common", "int64")), "");
   EXPECT_THAT(findings(*schema("billing", "int64"), *schema("common", "string")), HasSubstr("A.m.cents: The type"));
+  EXPECT_THAT(findings("import 'google/type/decimal.proto'; message A { optional google.type.Decimal d = 1; }",
+                       "import 'confluent/type/decimal.proto'; message A { optional confluent.type.Decimal d = 1; }"),
+              HasSubstr("The type"));
 }
 
 TEST_F(ProtobufFormat, RefusesInvalidAndExcessiveSchemas) {
