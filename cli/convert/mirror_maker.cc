@@ -96,6 +96,14 @@ bool is_client_setting(std::string_view name) {
          name.starts_with("ssl.");
 }
 
+// MirrorMaker reads a source with a consumer and an admin client, which can have settings of their own.
+std::string client_property(std::string name) {
+  for (const std::string_view prefix : {"source.cluster.", "source.", "consumer.", "admin."}) {
+    if (name.starts_with(prefix)) name.erase(0, prefix.size());
+  }
+  return name;
+}
+
 // No secret value appears in the result or in a note.
 Json source_of_properties(const Settings& client, const std::string& alias, Notes& notes) {
   Json source = Json::object();
@@ -131,8 +139,8 @@ Result<std::vector<Flow>> flows_of_properties(const Json& given, Notes& notes) {
     const auto own = std::find_if(aliases.begin(), aliases.end(), is_prefix);
     if (arrow != std::string::npos && to != aliases.end()) {
       flows[name.substr(0, arrow + 2) + *to][rest.substr(to->size() + 1)] = text_of(value);
-    } else if (own != aliases.end() && is_client_setting(name.substr(own->size() + 1))) {
-      clients[*own][name.substr(own->size() + 1)] = text_of(value);
+    } else if (own != aliases.end() && is_client_setting(client_property(name.substr(own->size() + 1)))) {
+      clients[*own][client_property(name.substr(own->size() + 1))] = text_of(value);
     } else if (name != "clusters") {
       (is_client_setting(name) ? common_client : common)[name] = text_of(value);
     }
@@ -144,12 +152,19 @@ Result<std::vector<Flow>> flows_of_properties(const Json& given, Notes& notes) {
       settings.insert(common.begin(), common.end());
       if (from == to || !equal_ignoring_case(take_setting(settings, {"enabled"}), "true")) continue;
       if (found.size() == kFlowEndsMax) return Error{Errc::invalid_argument, "has more than 100 flows"};
-      clients[from].insert(common_client.begin(), common_client.end());
-      if (!clients[from].contains("bootstrap.servers"))
+      Settings client;
+      for (const auto& [name, value] : Settings(settings)) {
+        if (!is_client_setting(client_property(name))) continue;
+        client[client_property(name)] = value;
+        settings.erase(name);
+      }
+      client.insert(clients[from].begin(), clients[from].end());
+      client.insert(common_client.begin(), common_client.end());
+      if (!client.contains("bootstrap.servers"))
         return Error{Errc::invalid_argument, "lacks " + from + ".bootstrap.servers"};
       const auto servers = clients[to].find("bootstrap.servers");
       found.push_back({from, to, servers == clients[to].end() ? "" : servers->second,
-                       source_of_properties(clients[from], from, notes), std::move(settings)});
+                       source_of_properties(client, from, notes), std::move(settings)});
     }
   }
   return found;
@@ -241,6 +256,11 @@ Result<std::vector<Json>> mirrors_of(const Source& maker, const std::string& clu
   const bool is_plain = maker.object.kind() == kPlainMirrors;
   TRY_ASSIGN(std::vector<Flow> flows, is_plain ? flows_of_properties(given, notes) : flows_of_strimzi(given, notes));
   if (flows.empty()) notes.lost("", "it has no enabled flow, such as A->B.enabled = true");
+  if (!cluster.empty() && !is_object_name(cluster))
+    return Error{Errc::invalid_argument, "needs a valid name in --cluster"};
+  if (!cluster.empty() &&
+      std::any_of(flows.begin(), flows.end(), [&](const Flow& one) { return one.to != flows.front().to; }))
+    return Error{Errc::invalid_argument, "has flows with different targets, so leave out --cluster"};
   std::vector<Json> made;
   for (Flow& flow : flows) {
     const auto is_reverse = [&](const Flow& other) { return other.from == flow.to && other.to == flow.from; };

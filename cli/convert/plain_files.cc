@@ -55,23 +55,35 @@ Result<std::optional<kube::Object>> read_json_file(const std::string& file, cons
   return std::optional(connector_object(file, body));
 }
 
+bool looks_secret(std::string_view name, std::string_view value) {
+  if (value.empty() || value.find("${") != std::string_view::npos) return false;
+  for (const char* const ending : {"password", "passphrase", "secret", "token", "jaas.config", "user.info",
+                                   "access.key", "secret.key", "private.key", "api.key"}) {
+    if (name.ends_with(ending)) return true;
+  }
+  const size_t scheme = value.find("://");
+  const bool has_login = scheme != std::string_view::npos && value.find('@', scheme) < value.find('/', scheme + 3);
+  return has_login || to_lower(value).find("password=") != std::string::npos;
+}
+
 }  // namespace
 
 Result<std::optional<kube::Object>> read_plain_file(const std::string& file, std::string_view given) {
-  const bool is_manifest =
-      given.find("apiVersion") != std::string_view::npos && given.find("kind") != std::string_view::npos;
-  const bool is_properties = file.ends_with(".properties");
-  const bool has_class = given.find(kClassProperty) != std::string_view::npos;
-  if (!is_properties && (is_manifest || (!has_class && given.find("->") == std::string_view::npos)))
+  const bool is_properties = file.ends_with(".properties"), is_yaml = file.ends_with(".yaml") || file.ends_with(".yml");
+  const auto has = [&](std::string_view part) { return given.find(part) != std::string_view::npos; };
+  if (!is_properties &&
+      (has("apiVersion: ") || (!has(kClassProperty) && (is_yaml || !has("->") || has("\"apiVersion\"")))))
     return std::optional<kube::Object>();
   if (!is_utf8(given) || given.find('\0') != std::string_view::npos)
     return Error{Errc::invalid_config, file + ": it is not UTF-8 text; save it as UTF-8"};
   const std::string text = normalize_text(given);
   if (trim(text).starts_with("```")) return Error{Errc::invalid_config, file + ":1: remove the Markdown fence"};
-  if (trim(text).starts_with('{') || trim(text).starts_with('/')) return read_json_file(file, text);
+  if (is_yaml || trim(text).starts_with('{') || trim(text).starts_with('/')) return read_json_file(file, text);
   TRY_ASSIGN(const std::vector<properties::Setting> settings, properties::parse_properties(file, text));
   Json config = Json::object();
   for (const properties::Setting& one : settings) config[one.name] = trim(one.value);
+  if (!is_properties && config.contains("config") && text_of(config["config"]).empty())
+    return read_json_file(file, text);  // YAML
   if (config.contains(kClassProperty)) return std::optional(connector_object(file, config));
   if (config.contains("clusters")) return std::optional(plain_object(kPlainMirrors, stem_of(file), std::move(config)));
   if (!is_properties) return std::optional<kube::Object>();
@@ -111,11 +123,7 @@ Result<Json> plain_connector_of(const Source& connector, const std::string& conn
   made["spec"].erase("autoRestart");
   if (given["name"] != connector.object.name()) made["spec"]["name"] = given["name"];
   for (const auto& [name, value] : value_at(made, "spec.config").items()) {
-    const std::string lower = to_lower(name);
-    const bool is_secret = lower.ends_with("password") || lower.ends_with("secret") ||
-                           lower.ends_with("secret.access.key") || lower.ends_with("token") ||
-                           lower.ends_with("jaas.config") || lower.ends_with("user.info");
-    if (is_secret && !text_of(value).empty() && text_of(value).find("${") == std::string::npos) {
+    if (looks_secret(to_lower(name), text_of(value))) {
       notes.lost("spec.config." + name,
                  "it is kept as plain text. Move it to a Secret of the KafkaConnect's spec.secrets, and write "
                  "${dir:/mnt/secrets/NAME:KEY}");

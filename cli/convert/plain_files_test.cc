@@ -13,6 +13,8 @@ TEST(PlainFiles, a_connector_is_the_same_in_each_form) {
        "\"tasks.max\": 2,"
        "\"topics\": \"a,b\", \"table\": \"${topic}\"}",
        R"({"name": "Orders_Sink", "config": {"connector.class": "a.Sink", "tasks.max": 2, "topics": "a,b", "table": "${topic}",}})",
+       "name: Orders_Sink\nconfig:\n  connector.class: 'a.Sink' # c\n  tasks.max: '2'\n  topics: a,b\n  table: "
+       "${topic}",
        "# a sink\r\nname=Orders_Sink\r\nconnector.class = a.Sink \r\ntasks.max: 2\r\ntopics=a,\\\r\n  "
        "b\r\ntable=${topic}"}) {
     const Converted result = converted(text);
@@ -34,7 +36,7 @@ TEST(MirrorMaker, each_enabled_flow_becomes_a_mirror) {
 A.bootstrap.servers = a1:9092, a2:9092
 B.bootstrap.servers = orders-kafka-bootstrap.kafka.svc:9092
 security.protocol = SASL_SSL
-A.sasl.jaas.config = Module required password="hunter2";
+A.consumer.sasl.jaas.config = Module required password="hunter2";
 A->B.enabled = true
 A->B.topics = orders, payments.*
 topics = other

@@ -61,6 +61,12 @@ Status add_documents(const std::string& name, const std::string& text, const Obj
   return ok();
 }
 
+// A directory may have JSON and properties files for other purposes.
+bool is_plain_file(const std::string& file, const std::string& text) {
+  const Result<std::optional<kube::Object>> plain = convert::read_plain_file(file, text);
+  return plain ? plain->has_value() : text.find("connector.class") != std::string::npos;
+}
+
 Result<std::vector<convert::Source>> read_sources(World& world, const ObjectCommand& line, app::Signals& signals) {
   std::vector<convert::Source> result;
   for (const std::string& path : line.paths) {
@@ -71,13 +77,11 @@ Result<std::vector<convert::Source>> read_sources(World& world, const ObjectComm
     }
     TRY_ASSIGN(const std::vector<std::string> files, manifest_files(world.fs, path, {".json", ".properties"}));
     for (const std::string& file : files) {
-      TRY_ASSIGN(const std::string text, io::read_small_file(world.fs, file));
-      // A directory may have such files for other purposes.
-      const bool is_yaml = file.ends_with(".yaml") || file.ends_with(".yml");
-      if (file != path && !is_yaml && text.find("connector.class") == std::string::npos &&
-          text.find("->") == std::string::npos)
-        continue;
-      TRY(add_documents(file, text, line, result));
+      const Result<std::string> text = io::read_small_file(world.fs, file);
+      const bool is_expected = file == path || file.ends_with(".yaml") || file.ends_with(".yml");
+      if (!is_expected && !(text && is_plain_file(file, *text))) continue;
+      TRY(text);
+      TRY(add_documents(file, *text, line, result));
     }
   }
   return result;
