@@ -100,7 +100,7 @@ class Reassignment(unittest.TestCase):
 
     def test_features_are_described_and_unknown_ones_refused(self):
         described = self.tool("kafka-features", "describe").split("Feature: millrace.version")[1].split("Feature:")[0]
-        self.assertRegex(described, r"SupportedMinVersion: 1\s+SupportedMaxVersion: 10\s+FinalizedVersionLevel: 10\s")
+        self.assertRegex(described, r"SupportedMinVersion: 1\s+SupportedMaxVersion: 11\s+FinalizedVersionLevel: 11\s")
         refused = run(KAFKA_TOOL, "kafka-features", "--bootstrap-server", self.cluster.bootstrap, "upgrade", "--feature", "nobody.knows=3", check=False)
         self.assertNotEqual(refused.returncode, 0)
         self.assertIn("nobody.knows", (refused.stdout + refused.stderr).decode())
