@@ -148,7 +148,7 @@ Result<std::vector<Flow>> flows_of_properties(const Json& given, Notes& notes) {
   std::vector<Flow> found;
   for (const std::string& from : aliases) {
     for (const std::string& to : aliases) {
-      Settings settings = flows[from + "->" + to];
+      Settings settings = flows[std::string(from).append("->").append(to)];
       settings.insert(common.begin(), common.end());
       if (from == to || !equal_ignoring_case(take_setting(settings, {"enabled"}), "true")) continue;
       if (found.size() == kFlowEndsMax) return Error{Errc::invalid_argument, "has more than 100 flows"};
