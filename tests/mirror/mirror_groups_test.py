@@ -30,15 +30,16 @@ class Offsets(PairTest):
 
     def test_a_deletion_at_the_source_spares_moved_groups_and_the_offsets_of_deleted_topics(self) -> None:
         east, west, forth, _ = self.pair()
-        for group in ("moved", "ended", "orphan"):
+        moved, ended, orphan = (f"{self.name}-{number}" for number in range(3))
+        for group in (moved, ended, orphan):
             east.commit(group, self.name, 2)
             forth.copies_offset(group, self.name)
-        west.commit("moved", self.name, 4)
-        east.demand("DeleteGroups", 1, GroupsNames=["moved", "ended"])
-        wait(lambda: west.committed("ended", self.name)[0] == -1, "the deletion is copied")
+        west.commit(moved, self.name, 4)
+        east.demand("DeleteGroups", 1, GroupsNames=[moved, ended])
+        wait(lambda: west.committed(ended, self.name)[0] == -1, "the deletion is copied")
         east.demand("DeleteTopics", 3, TopicNames=[self.name], TimeoutMs=9000)
         time.sleep(4)  # for several searches
-        self.assertEqual([west.committed(group, self.name)[0] for group in ("moved", "orphan")], [4, 2])
+        self.assertEqual([west.committed(group, self.name)[0] for group in (moved, orphan)], [4, 2])
 
     def test_a_late_commit_at_the_old_primary_is_reported(self) -> None:
         east, west, forth, back = self.pair()

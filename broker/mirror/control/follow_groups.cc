@@ -187,7 +187,8 @@ Task<Status> commit_groups(Watch& watch, const GroupReading& reading, const std:
 Task<std::vector<GroupHere>> look_for_deleted_groups(Watch& watch, const Spec& spec, const GroupReading& reading) {
   std::vector<Uuid> copies;
   for (const auto& each : reading.topics) {
-    if (each.second->stage == Stage::copying) copies.push_back(each.second->id);
+    // A former primary's own offsets count as copied, although the new primary may never have had them.
+    if (each.second->stage == Stage::copying && each.second->told_at == Offset{0}) copies.push_back(each.second->id);
   }
   if (copies.empty() || spec.groups.is_empty() || (!watch.looks_for_deleted_groups && reading.final.empty()))
     co_return std::vector<GroupHere>();
