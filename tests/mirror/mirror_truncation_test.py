@@ -60,7 +60,7 @@ class Truncations(PairTest):
         forth.reaches(topic, "Halted")
         east.alter(topic, delete_retention_ms=86_400_000)
         time.sleep(35)  # A halted partition tries again after 30 s.
-        self.assertIn("halted", str(forth("verify")["warnings"]))
+        self.assertIn("perhaps with their tombstones", str(forth("verify", fails=True)))
         forth("resume", "--truncate")
         wait(lambda: west.configs(topic)["delete.retention.ms"] == "86400000", "the setting follows")
         forth.copies(topic)
