@@ -46,7 +46,7 @@ Result<ConfigValues> config_in(const Watch& watch,
         metadata::find_group_config(one.name) != nullptr)
       config[one.name] = *one.value;
   }
-  // No ACL applies when brokers write dead letters, so the source must not choose a topic of somebody else.
+  // Brokers write dead letters without checking ACLs, so the source may name only a topic that this mirror copies.
   const auto letters = config.find("errors.deadletterqueue.topic.name");
   if (letters == config.end() || trim(letters->second).empty()) return config;
   const metadata::ImagePointer image = watch.context.image();
