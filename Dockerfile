@@ -7,10 +7,12 @@ ARG BINARIES=compiled
 
 FROM debian:${DEBIAN_RELEASE}-slim AS compiled
 COPY . /src
-RUN cd /src && ./dev build && mkdir -p /out && cp build/release/bin/millrace build/release/bin/millrace-broker /out
+RUN cd /src && ./dev build && mkdir -p /out/bin && cp -r build/release/lib /out \
+ && cp build/release/bin/millrace build/release/bin/millrace-broker /out/bin
 
 FROM scratch AS built-here
-COPY build/release/bin/millrace build/release/bin/millrace-broker /out/
+COPY build/release/bin/millrace build/release/bin/millrace-broker /out/bin/
+COPY build/release/lib/ /out/lib/
 
 FROM ${BINARIES} AS binaries
 
@@ -52,7 +54,7 @@ LABEL org.opencontainers.image.title="Millrace" \
       org.opencontainers.image.licenses="Apache-2.0" \
       org.opencontainers.image.version="${VERSION}"
 COPY --from=system / /
-COPY --from=binaries /out/ /usr/local/bin/
+COPY --from=binaries /out/ /usr/local/
 COPY LICENSE deploy/package/copyright /usr/share/doc/millrace/
 # Fails the build if a library is missing above.
 RUN millrace-broker --version && millrace-operator --version && millrace --help >/dev/null

@@ -8,6 +8,7 @@ endif()
 add_compile_options(-pthread)  # gRPC's targets use it, and precompiled headers need equal flags
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
   add_compile_options(-Wthread-safety -Wno-unused-command-line-argument)
+  add_compile_options(-Wno-deprecated-declarations)  # Clang warns of such calls inside Debian 12's libstdc++. GCC reports ours.
 elseif(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # False positives of GCC 12 at -O2 in its own <string> and <variant> (GCC bugs 105329, 105651, 105562).
   add_compile_options(-Wno-restrict -Wno-stringop-overflow -Wno-array-bounds -Wno-maybe-uninitialized)

@@ -7,7 +7,11 @@ find_program(GRPC_CPP_PLUGIN grpc_cpp_plugin REQUIRED)
 # and newer releases of RE2 use it. The suppressions of the thread sanitizer need the names of shared libraries.
 add_library(millrace_grpc INTERFACE)
 add_library(millrace_re2 INTERFACE)
+foreach(target millrace_grpc millrace_re2)  # Debian's Abseil includes <ciso646>, which has a #warning.
+  target_compile_options(${target} INTERFACE $<IF:$<CXX_COMPILER_ID:GNU>,-Wno-cpp,-Wno-\#warnings>)
+endforeach()
 add_library(tsan_abseil OBJECT EXCLUDE_FROM_ALL ${CMAKE_CURRENT_LIST_DIR}/tsan_abseil.cc)  # every preset has it, for clang-tidy
+target_compile_options(tsan_abseil PRIVATE $<TARGET_PROPERTY:millrace_grpc,INTERFACE_COMPILE_OPTIONS>)
 if(MILLRACE_SANITIZE MATCHES "thread")
   target_link_libraries(millrace_grpc INTERFACE tsan_abseil $<TARGET_OBJECTS:tsan_abseil>)
 endif()

@@ -33,8 +33,6 @@ jobs:
           - {debian: 12, cache: dev, command: ./dev test}
           - {debian: 12, cache: gcc, command: ./dev test --release}
           - {debian: 13, cache: gcc, command: ./dev test --release}
-          - {debian: 12, cache: clang, command: CC=clang CXX=clang++ ./dev test --release}
-          - {debian: 13, cache: clang, command: CC=clang CXX=clang++ ./dev test --release}
     runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:

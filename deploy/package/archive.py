@@ -17,7 +17,8 @@ LICENCES = pathlib.Path("/usr/share/common-licenses")
 HEAD = """# Libraries in lib/ and in the programs
 
 They come unchanged from these Debian packages. The file with a package's name has its copyright notice and licence.
-The folder `licences` has the licences that these files only name.
+The folder `licences` has the licences that these files only name. GCC's runtime in lib/millrace is the exception: it comes
+from the compiler, and ../copyright has its notice.
 
 | package | version | licence | source |
 |---|---|---|---|
@@ -32,11 +33,11 @@ def loaded_libraries(programs):
 def main():
     tree = pathlib.Path(sys.argv[1])
     programs = [file for file in (tree / "bin").iterdir() if not file.is_symlink()]
-    libraries = {name: pathlib.Path(path).resolve() for name, path in loaded_libraries(programs).items()}
+    libraries = {name: pathlib.Path(path).resolve() for name, path in loaded_libraries(programs).items() if not path.startswith(str(tree))}
     packages = debian.packages_of(libraries.values())
     notices = tree / "share/doc/millrace/libraries"
     (notices / "licences").mkdir(parents=True)
-    (tree / "lib").mkdir()
+    (tree / "lib").mkdir(exist_ok=True)
     inside = debian.static_packages(pathlib.Path(sys.argv[2]))
     for name, file in libraries.items():
         if packages[file].source != "glibc":  # belongs to the loader of the machine that runs the programs
@@ -52,7 +53,7 @@ def main():
         rows += f"| {package.name} | {package.version} | {package.licence} | {source} |\n"
     (notices / "README.md").write_text(HEAD + rows)
     # RPATH also holds for the libraries that the libraries load; RUNPATH would not.
-    subprocess.run(["patchelf", "--force-rpath", "--set-rpath", "$ORIGIN/../lib", *programs], check=True)
+    subprocess.run(["patchelf", "--force-rpath", "--set-rpath", "$ORIGIN/../lib/millrace:$ORIGIN/../lib", *programs], check=True)
 
 
 main()

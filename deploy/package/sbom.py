@@ -57,13 +57,21 @@ def library(package, **more):
             "licenses": [{"expression": package.licence}], **more}
 
 
+def runtime(build, parts):
+    """The libraries of GCC that the build ships in lib/millrace."""
+    version = (build / "runtime-version.txt").read_text()
+    purl = f"pkg:generic/gcc@{version}"
+    return {"type": "library", "bom-ref": purl, "name": "gcc", "version": version, "purl": purl,
+            "licenses": [{"expression": debian.LICENCES["gcc-14"]}], "components": parts}
+
+
 def unpack(archive, into):
     is_debian = archive.suffix == ".deb"
     subprocess.run(["dpkg-deb", "-x", archive, into] if is_debian else ["tar", "-xf", archive, "-C", into], check=True)
 
 
 def bill_of(archive, symbols):
-    headers, libraries, components = set(), {}, []
+    headers, libraries, components, of_gcc = set(), {}, [], []
     with tempfile.TemporaryDirectory() as folder:
         unpack(archive, folder)
         for file in sorted(pathlib.Path(folder).rglob("*")):
@@ -76,12 +84,15 @@ def bill_of(archive, symbols):
                 if build_id(file) != build_id(debug):
                     raise SystemExit(f"{debug} has the symbols of another build than {file.name} in {archive}")
                 headers |= compiled_headers(debug)
+            elif file.parent.name == "millrace":
+                of_gcc.append(part)
             else:
                 installed = debian.library(file.name)
                 if installed.read_bytes() != file.read_bytes():
                     raise SystemExit(f"{installed} is not the {file.name} in {archive}")
                 libraries.setdefault(debian.packages_of([installed])[installed], []).append(part)
     components += [library(package, components=parts) for package, parts in sorted(libraries.items())]
+    components += [runtime(symbols.parent, of_gcc)] if of_gcc else []
     static = debian.static_packages(symbols.parent)
     components += [library(package, description="linked into the programs") for package in sorted(static)]
     components += [library(package, description="headers, compiled into the programs")

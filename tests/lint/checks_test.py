@@ -11,9 +11,9 @@ from tools import TOP
 
 COPIED = (".clang-tidy", "CMakePresets.json", "cmake/MillraceCompiler.cmake", "cmake/MillraceFuzzer.cmake", "cmake/MillraceTests.cmake",
           "cmake/tsan.supp", "tests/fuzz/fuzz", "tests/own-network", "tests/sanitized")
-PROJECT = """cmake_minimum_required(VERSION 3.25)
+PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(small CXX)
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 enable_testing()
 add_custom_target(generated)
 add_custom_target(precompiled)
@@ -34,7 +34,7 @@ millrace_test(@.process 60 sanitizers COMMAND sh -c "$<TARGET_FILE:@> 2>/dev/nul
 NULL_DEREFERENCE = "int one(int count) { int* none = nullptr; if (count > 0) return *none; return 0; }\n"
 
 
-@unittest.skipUnless(shutil.which("clang-tidy") and shutil.which("clang++"), "clang-tidy or clang++ is not on PATH")
+@unittest.skipUnless(shutil.which("clang-tidy-22") and shutil.which("clang++-22"), "clang-tidy-22 or clang++-22 is not on PATH")
 class InProject(InRepository):
     def setUp(self):
         super().setUp()

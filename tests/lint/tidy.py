@@ -4,7 +4,6 @@ import concurrent.futures
 import dataclasses
 import hashlib
 import re
-import shutil
 import subprocess
 import time
 from pathlib import Path
@@ -36,11 +35,10 @@ LINTER = Kind(f"-{ANALYZER}*", ("-Wthread-safety", "-Werror=thread-safety"), "ba
 
 
 class Tidy:
-    def __init__(self, changes: Changes, preset: str = "check", suffix: str = "") -> None:
-        """clang-tidy reads only the precompiled headers of its own version, so each suffix of its name has a preset."""
-        self.top, self.tool = changes.top, system_tool(f"clang-tidy{suffix}")
-        system_tool(f"clang++{suffix}")
-        self.build = configure(self.top, preset, "generated", "precompiled")
+    def __init__(self, changes: Changes) -> None:
+        self.top, self.tool = changes.top, system_tool("clang-tidy-22")
+        system_tool("clang++-22")
+        self.build = configure(self.top, "check", "generated", "precompiled")
         known = set(changes.repository.files())
         self.units = read_units(self.top, self.build, known)
         self.new_headers = {name for name in changes.new() if name.endswith(".h")}
@@ -50,7 +48,7 @@ class Tidy:
         self.sources = {name for name in recent if name.endswith(".cc")} | ({name.removesuffix(".h") + ".cc" for name in self.headers} & known)
         self.other_sources = {name for name in known if name.endswith(".cc")} - self.sources
         if left_out := self.sources.difference(*(unit.files for unit in self.units)):
-            raise LintError(f"The preset {preset} does not compile {', '.join(sorted(left_out))}, so the flags are unknown.")
+            raise LintError(f"The preset check does not compile {', '.join(sorted(left_out))}, so the flags are unknown.")
 
     def lint(self, units: list[Unit]) -> bool:
         return self.check_all(LINTER, group(self.top, units, MERGED_SOURCES_MAX))
@@ -112,8 +110,7 @@ class Tidy:
 
 
 def recent_files(changes: Changes) -> bool:
-    """Version 22 does not search system headers for findings. Older versions spend most of their time there."""
-    tidy = Tidy(changes, "lint", "-22") if shutil.which("clang-tidy-22") and shutil.which("clang++-22") else Tidy(changes)
+    tidy = Tidy(changes)
     return tidy.lint(source_units(tidy.units, tidy.sources) + header_units(tidy.units, tidy.headers - included_by(tidy.top, tidy.sources)))
 
 
@@ -128,6 +125,6 @@ def analyzer(changes: Changes) -> bool:
 
 
 def headers(changes: Changes) -> bool:
-    system_tool("clang++")
+    system_tool("clang++-22")
     configure(changes.top, "check", "generated", "headers")  # raises an error with the compiler's output
     return True
