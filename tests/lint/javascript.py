@@ -1,6 +1,8 @@
 """Runs Prettier, ESLint and TypeScript's checker on the console's JavaScript."""
 
+import shutil
 import sys
+from pathlib import Path
 
 from changes import Changes
 from tools import HERE, TOP, passes
@@ -20,7 +22,9 @@ def prettier(changes: Changes) -> bool:
 
 
 def eslint(changes: Changes) -> bool:
-    return passes(changes.top, node_tool("eslint"), "--no-eslintrc", "--config", str(HERE / "web/eslint.json"), "--max-warnings", "0", SOURCES)
+    tool = node_tool("eslint")
+    config = shutil.copy(HERE / "web/eslint.config.mjs", Path(tool).parents[2])  # beside the modules that it imports
+    return passes(changes.top, tool, "--config", str(config), "--max-warnings", "0", SOURCES)
 
 
 def tsc(changes: Changes) -> bool:

@@ -41,7 +41,7 @@ export class Scan {
   async resume() {
     const run = (this.running = {});
     redraw();
-    for (let found = 0; this.running === run; ) {
+    for (let found = 0; this.running === run;) {
       try {
         const answer = await call("records", {
           ...this.query,

@@ -73,7 +73,7 @@ async function* completeRows(records, query) {
 
 /** @type {(query: Values) => Pieces} */
 async function* matchingLines(query) {
-  for (let cursor = ""; ; ) {
+  for (let cursor = ""; ;) {
     const page = await call("records", { ...query, cursor, limit: "100", detail: "line" });
     const { progress, notes } = page;
     let lines = [];

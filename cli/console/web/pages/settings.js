@@ -51,7 +51,7 @@ function valueFields({ key, value, boolean }) {
     : [field, { name: "unit", label: "Unit", value: offered, choices: units.map(([name]) => name) }];
 }
 
-/** @type {(kind: keyof OWN_SOURCES, name: string, setting: Setting) => Child} */
+/** @type {(kind: keyof typeof OWN_SOURCES, name: string, setting: Setting) => Child} */
 function settingButtons(kind, name, setting) {
   const { key, source } = setting;
   /** @type {(isForAll: boolean) => Arguments} */
@@ -101,7 +101,7 @@ function valueCell({ key, value, secret }) {
 }
 
 /**
- * @param {keyof OWN_SOURCES} kind
+ * @param {keyof typeof OWN_SOURCES} kind
  * @param {string} name
  * @param {{owner?: Owner, isFixed?: boolean, applies?: (key: string) => boolean}} options
  */
