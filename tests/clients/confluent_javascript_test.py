@@ -19,7 +19,7 @@ def build(package):
     if addon.exists():
         return
     if not NODE_HEADERS.exists():
-        skip(f"{NODE_HEADERS} is missing: install the Debian package libnode-dev")
+        skip(f"{NODE_HEADERS} is missing: install Node.js with its headers")
     print(f"compiling the {package.name} release (minutes)", flush=True)
     addon.parent.mkdir(exist_ok=True)
     whole = addon.with_suffix(".cc")  # one file, so that the compiler reads the headers of Node.js once

@@ -7,7 +7,7 @@
   <version>1</version>
   <packaging>pom</packaging>
   <properties>
-    <kafka.tools.version>4.3.1</kafka.tools.version>
+    <kafka.tools.version>4.3.2</kafka.tools.version>
     <scala.binary>2.13</scala.binary>
     <log4j.version>2.25.5</log4j.version>
   </properties>
@@ -38,7 +38,7 @@
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.8.1</version>
+        <version>3.11.0</version>
       </plugin>
     </plugins>
   </build>
