@@ -10,6 +10,7 @@ from tests.mirror.mirror_test_support import Millrace, main, wait
 from tests.support.secure import acl
 from tests.mirror.sides import Side
 
+GROUP, LETTERS = 32, "errors.deadletterqueue.topic.name"
 ANY_ACL = {"ResourceTypeFilter": 1, "ResourceNameFilter": None, "PatternTypeFilter": 1, "PrincipalFilter": None, "HostFilter": None,
            "Operation": 1, "PermissionType": 1}
 
@@ -37,9 +38,41 @@ class Offsets(PairTest):
         west.commit(moved, self.name, 4)
         east.demand("DeleteGroups", 1, GroupsNames=[moved, ended])
         wait(lambda: west.committed(ended, self.name)[0] == -1, "the deletion is copied")
-        east.demand("DeleteTopics", 3, TopicNames=[self.name], TimeoutMs=9000)
-        time.sleep(4)  # for several searches
+        east.write(other := east.create(f"{self.name}-other"), "a")
+        east.commit(ended, other, 2)
+        forth.copies_offset(ended, other)
+        east.delete(self.name)
+        east.demand("DeleteGroups", 1, GroupsNames=[ended])
+        wait(lambda: west.committed(ended, other)[0] == -1, "a later deletion is copied")
         self.assertEqual([west.committed(group, self.name)[0] for group in (moved, orphan)], [4, 2])
+
+    def test_a_former_primary_deletes_only_the_groups_that_the_new_one_had(self) -> None:
+        east, west, forth, back = self.pair()
+        common, own = f"{self.name}-common", f"{self.name}-own"
+        east.commit(common, self.name, 2)
+        forth.copies_offset(common, self.name)
+        disaster(forth, lambda: east.commit(own, self.name, 3))
+        east.start()
+        west.commit(common, self.name, 4)
+        back.copies_offset(common, self.name)
+        west.demand("DeleteGroups", 1, GroupsNames=[common])
+        wait(lambda: east.committed(common, self.name)[0] == -1, "the deletion is copied")
+        self.assertEqual(east.committed(own, self.name)[0], 3)
+
+    def test_a_source_cannot_send_dead_letters_to_a_topic_of_this_cluster(self) -> None:
+        east, west, forth, _ = self.pair("--topics", f"{self.name},dlq.copied", "--groups", ".*")
+        for side in (east, west):
+            side.create("dlq.payroll")
+        for group, topic in ((f"{self.name}-1", "dlq.payroll"), (f"{self.name}-2", east.create("dlq.copied"))):
+            east.demand("IncrementalAlterConfigs", 1, Resources=[{"ResourceType": GROUP, "ResourceName": group, "Configs": [{"Name": LETTERS, "Value": topic}]}])
+
+        def letters(group: str) -> str | None:
+            answer = west.demand("DescribeConfigs", 2, Resources=[{"ResourceType": GROUP, "ResourceName": group, "ConfigurationKeys": [LETTERS]}])
+            return answer["Results"][0]["Configs"][0]["Value"]
+
+        wait(lambda: letters(f"{self.name}-2"), "the other group's configuration is copied")
+        self.assertFalse(letters(f"{self.name}-1"))
+        self.assertIn("does not copy its dead-letter topic dlq.payroll", str(forth.status()))
 
     def test_a_late_commit_at_the_old_primary_is_reported(self) -> None:
         east, west, forth, back = self.pair()

@@ -13,6 +13,11 @@ using Commit = SourceGroup::Commit;
 
 constexpr size_t kItemsOfCallMax = 20'000;
 
+void note_vanished(Watch& watch, const std::string& group, const Uuid& topic) {
+  watch.vanished_offsets.emplace(group, topic);
+  watch.looks_for_deleted_groups = true;
+}
+
 void remember(Watch& watch, GroupReading& reading) {
   // A group that was not listed may have a coordinator that has not answered.
   const auto is_gone = [&](const auto& each) {
@@ -20,17 +25,23 @@ void remember(Watch& watch, GroupReading& reading) {
     return read == reading.groups.end() ||
            (!read->second.is_read && !read->second.is_selected && each.second.is_selected);
   };
-  size_t vanished = reading.outcome ? std::erase_if(watch.groups, is_gone) : 0;
+  std::erase_if(watch.groups, [&](const auto& each) {
+    if (!reading.outcome || !is_gone(each)) return false;
+    for (const auto& position : each.second.positions) note_vanished(watch, each.first, position.first.first);
+    return true;
+  });
   for (const auto& [name, read] : reading.groups) {
     if (!read.is_read) continue;
     const bool is_known = watch.groups.contains(name);
     SourceGroup& group = watch.groups[name];
-    if (group.is_share != read.is_share) vanished += std::exchange(group.positions, {}).size();
+    for (auto at = group.positions.begin(); at != group.positions.end();) {
+      const bool stays = group.is_share == read.is_share && read.commits.contains(at->first);
+      if (!stays) note_vanished(watch, name, at->first.first);
+      at = stays ? std::next(at) : group.positions.erase(at);
+    }
     group.is_share = read.is_share;
     group.is_selected = read.is_selected;
     group.has_members = read.has_members;
-    vanished += std::erase_if(group.positions,
-                              [&commits = read.commits](const auto& each) { return !commits.contains(each.first); });
     for (const auto& [id, commit] : read.commits) {
       const auto [position, is_new] = group.positions.try_emplace(id, SourceGroup::Position{commit});
       if (is_known && !is_new && position->second.at_source != commit) group.changed_at = watch.context.clock->now();
@@ -39,7 +50,6 @@ void remember(Watch& watch, GroupReading& reading) {
     }
     if (group.positions.empty()) watch.groups.erase(name);
   }
-  if (vanished != 0) watch.looks_for_deleted_groups = true;
 }
 
 std::vector<GroupCopy::Item> items_of(SourceGroup& group, const metadata::ClusterImage& image, const Survey& survey,
@@ -186,16 +196,24 @@ Task<Status> commit_groups(Watch& watch, const GroupReading& reading, const std:
 // Returns the offsets that the selected groups have in the copies.
 Task<std::vector<GroupHere>> look_for_deleted_groups(Watch& watch, const Spec& spec, const GroupReading& reading) {
   std::vector<Uuid> copies;
+  std::set<Uuid> yielded;
   for (const auto& each : reading.topics) {
-    // A former primary's own offsets count as copied, although the new primary may never have had them.
-    if (each.second->stage == Stage::copying && each.second->told_at == Offset{0}) copies.push_back(each.second->id);
+    if (each.second->stage == Stage::copying) copies.push_back(each.second->id);
+    if (each.second->told_at > Offset{0}) yielded.insert(each.second->id);
   }
+  if (copies.empty() || spec.groups.is_empty()) watch.vanished_offsets.clear();
   if (copies.empty() || spec.groups.is_empty() || (!watch.looks_for_deleted_groups && reading.final.empty()))
     co_return std::vector<GroupHere>();
   Result<std::vector<GroupHere>> here = co_await offsets_here(watch.context, std::move(copies));
   watch.looks_for_deleted_groups = !here;
   if (!here) co_return std::vector<GroupHere>();
+  const auto vanished = std::exchange(watch.vanished_offsets, {});
   std::erase_if(*here, [&](const GroupHere& one) {
+    // A former primary's own offsets count as copied, although the new primary may never have had them.
+    if (yielded.contains(one.topic)) {
+      if (!vanished.contains({one.group, one.topic})) return true;
+      watch.vanished_offsets.emplace(one.group, one.topic);
+    }
     return !spec.has_group(one.group) ||
            std::ranges::none_of(one.positions, [](const auto& each) { return each.second.is_copied; });
   });
