@@ -295,14 +295,18 @@ Rollout::Rollout(const api::KafkaCluster& now, const std::vector<kube::Object>& 
 void Rollout::hold_back(ClusterObserved& seen) const {
   if (!record_) return;
   for (PodFacts& pod : seen.pods) pod.waits_for_window = adds_brokers_ || is_held_back(pod, *record_, observed_);
-  // If the first two updated pods were away together, as after an eviction, one stops again so the other has its load.
+  // If no updated pod was up while the last one was away, as after an eviction, that one stops again.
   std::multimap<int64_t, int32_t> updated;  // by creation
+  int64_t up_since = INT64_MAX;
   for (const PodFacts& pod : observed_.pods) {
-    if (pod.serves_with(record_->revision)) updated.emplace(kube::time_of(pod.created).value_or(-1), pod.ordinal);
+    if (!pod.serves_with(record_->revision)) continue;
+    updated.emplace(kube::time_of(pod.created).value_or(-1), pod.ordinal);
+    up_since = std::min(up_since, pod.since_ms);
   }
-  if (record_->phase == RolloutPhase::updating && !is_plain_restart_ && !adds_brokers_ && updated.size() == 2 &&
-      now_.replicas > 2 && ready_count(observed_.pods) >= now_.replicas && updated.begin()->first >= 0 &&
-      updated.rbegin()->first - updated.begin()->first < 1000 * load_seconds(now_)) {
+  if (record_->phase == RolloutPhase::updating && !is_plain_restart_ && !adds_brokers_ && updated.size() >= 2 &&
+      std::ssize(updated) < now_.replicas && ready_count(observed_.pods) >= now_.replicas &&
+      updated.begin()->first >= 0 && load_seconds(now_) > 0 &&
+      updated.rbegin()->first - up_since < 1000 * load_seconds(now_)) {
     for (PodFacts& pod : seen.pods) {
       pod.waits_for_window = pod.ordinal != updated.rbegin()->second;
       if (!pod.waits_for_window) pod.template_hash.clear();

@@ -262,7 +262,8 @@ TEST_F(RolloutPlan, a_stop_is_repeated_if_the_canary_was_away_during_it) {
   pass();
   pass(60);
   for (const int32_t id : {0, 1}) start(id);
-  seen_.pods[0].created = seen_.pods[1].created = kube::time_text(seen_.now_ms);
+  seen_.pods[0].created = kube::time_text(seen_.now_ms - 40'000);  // It needed that long to become ready.
+  seen_.pods[1].created = kube::time_text(seen_.now_ms);
   pass(60);
   EXPECT_THAT(steps(), testing::Contains("restart pod orders-kafka-1"));
   start(1);
