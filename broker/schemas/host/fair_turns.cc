@@ -13,11 +13,11 @@ io::Completion<io::Done> FairTurns::acquire(const std::string& user) {
   return turn;
 }
 
-void FairTurns::release(Duration work) {
+void FairTurns::release(Duration work, bool serves_all) {
   constexpr Duration kLeastWork = std::chrono::microseconds(10), kLongTurn = std::chrono::milliseconds(20),
                      kPauseMax = std::chrono::milliseconds(50);
   User& user = *std::exchange(holder_, nullptr);
-  user.used += std::max({work, clock_.now() - held_since_, kLeastWork});
+  user.used += std::max({work, serves_all ? work : clock_.now() - held_since_, kLeastWork});
   user.had_long_turn = work > kLongTurn;
   if (user.had_long_turn) short_turns_until_ = clock_.now() + std::min(work / 8, kPauseMax);
   admit();

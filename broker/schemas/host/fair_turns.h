@@ -16,7 +16,8 @@ class FairTurns {
   FairTurns(io::EventLoop& loop, const Clock& clock) : loop_(loop), clock_(clock) {}
 
   io::Completion<io::Done> acquire(const std::string& user);
-  void release(Duration work);  // the time for which the turn has kept the loop busy
+  // `work`: the time for which the turn has kept the loop busy. A turn that serves all users pays only for that.
+  void release(Duration work, bool serves_all = false);
 
  private:
   struct User {

@@ -50,5 +50,20 @@ TEST_F(FairTurnsTest, users_get_the_same_time_and_save_none_up) {
   EXPECT_EQ(order, "AbbAbbAbbAAA");
 }
 
+TEST_F(FairTurnsTest, a_turn_for_all_users_does_not_pay_for_a_stalled_replica) {
+  const auto confirm = [&](Duration wait) -> io::Task<io::Done> {
+    co_await turns.acquire("");
+    order += "-";
+    co_await io::after(*loop, wait);
+    turns.release({}, true);
+    co_return {};
+  };
+  tasks.add(confirm(milliseconds(8000)));
+  for (int i = 0; i < 3; ++i) tasks.add(request("A", milliseconds(10)));
+  tasks.add(confirm(milliseconds(1)));
+  scheduler.run_for(milliseconds(9000));
+  EXPECT_EQ(order, "-A-AA");
+}
+
 }  // namespace
 }  // namespace millrace::schemas
