@@ -63,7 +63,10 @@ Status add_change(Records& records, const ControllerState& state, const FollowAc
   for (const Acl& acl : command.created) {
     if (!following.has_copies || exists(acl) || !listed.insert(acl).second) continue;
     // The mirror has left room for these, so another command has come between.
-    if (++count > kAclsMax || listed.size() > kMirroredAccessMax) return Errc::conflict;
+    if (count >= kAclsMax || listed.size() > kMirroredAccessMax) return Errc::conflict;
+    // It may be what a standby has made of that pattern. Because it is listed, it counts as deleted with the pattern.
+    if (is_implied_by_own_pattern(image, *mirror, acl)) continue;
+    ++count;
     add(records, AclRecord{acl, true});
   }
   Mirror next = *mirror;

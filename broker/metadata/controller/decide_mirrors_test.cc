@@ -106,6 +106,21 @@ TEST_F(MirrorDecisions, a_permission_that_was_revoked_here_returns_only_if_the_s
   EXPECT_NE(cluster_.image().acls->all.find(acl), nullptr);
 }
 
+TEST_F(MirrorDecisions, what_a_standby_has_made_of_a_pattern_does_not_outlive_it) {
+  const Acl narrowed{.name = "shop", .principal = "User:a", .host = "*"};
+  const auto revoked = [&] { return revoked_acls(cluster_.image(), *find_mirror(cluster_.image(), "m")); };
+  for (const std::string name : {"*", "sh"}) {
+    const Acl pattern{.is_prefix = name != "*", .name = name, .principal = "User:a", .host = "*"};
+    for (const bool exists : {true, false}) {
+      cluster_.state.apply(cluster_.image().applied.next(), AclRecord{pattern, exists});
+      EXPECT_EQ(change(FollowAcls{"m", {narrowed}}), "ok");
+      EXPECT_EQ(cluster_.image().acls ? cluster_.image().acls->all.find(narrowed) : nullptr, nullptr);
+      EXPECT_EQ(revoked().empty(), exists);
+    }
+    EXPECT_EQ(change(FollowAcls{"m", {}}), "ok");
+  }
+}
+
 TEST_F(MirrorDecisions, only_a_former_primary_deletes_its_own_permission_that_the_source_has_revoked) {
   const Acl acl{.name = "t", .principal = "User:a", .host = "*"};
   cluster_.state.apply(cluster_.image().applied.next(), AclRecord{acl, true});

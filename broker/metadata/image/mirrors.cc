@@ -1,6 +1,7 @@
 #include "broker/metadata/image/mirrors.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace millrace::metadata {
 
@@ -30,10 +31,25 @@ MirrorRole mirror_role(const ClusterImage& image, const Uuid& topic) {
   return found == nullptr ? MirrorRole::none : found->role();
 }
 
+bool is_implied_by_own_pattern(const ClusterImage& image, const Mirror& mirror, Acl acl) {
+  if (!image.acls || !acl.allows || acl.is_prefix || acl.name == "*") return false;
+  const auto is_own = [&] {
+    return image.acls->all.find(acl) != nullptr && !std::binary_search(mirror.acls.begin(), mirror.acls.end(), acl);
+  };
+  const std::string name = std::exchange(acl.name, "*");
+  if (is_own()) return true;
+  acl.is_prefix = true;
+  for (acl.name = name; !acl.name.empty(); acl.name.pop_back()) {
+    if (is_own()) return true;
+  }
+  return false;
+}
+
 std::vector<Acl> revoked_acls(const ClusterImage& image, const Mirror& mirror) {
   std::vector<Acl> revoked;
   for (const Acl& acl : mirror.acls) {
-    if (acl.allows && (!image.acls || image.acls->all.find(acl) == nullptr)) revoked.push_back(acl);
+    const bool is_missing = !image.acls || image.acls->all.find(acl) == nullptr;
+    if (acl.allows && is_missing && !is_implied_by_own_pattern(image, mirror, acl)) revoked.push_back(acl);
   }
   return revoked;
 }

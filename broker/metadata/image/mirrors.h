@@ -117,6 +117,8 @@ const Mirrors& mirrors_of(const ClusterImage& image);
 const Mirror* find_mirror(const ClusterImage& image, std::string_view name);
 const MirroredTopic* find_mirrored(const ClusterImage& image, const Uuid& topic);
 MirrorRole mirror_role(const ClusterImage& image, const Uuid& topic);
+// Whether a prefix or a wildcard that the mirror has not copied grants this permission for a single resource.
+bool is_implied_by_own_pattern(const ClusterImage& image, const Mirror& mirror, Acl acl);
 // The permissions that the mirror has copied, and that were deleted here.
 std::vector<Acl> revoked_acls(const ClusterImage& image, const Mirror& mirror);
 

@@ -92,19 +92,6 @@ class Chooser {
                                                covers_one(acl, here_.promoted) || spec_.has_topic(acl.name));
   }
 
-  // Such an ACL may be what a standby has made of that pattern, and would outlive it.
-  bool is_implied_here(Acl acl) const {
-    if (is_pattern(acl) || here_.own_patterns.empty()) return false;
-    const std::string name = std::exchange(acl.name, "*");
-    bool is_implied = here_.own_patterns.contains(acl);
-    acl.is_prefix = true;
-    for (size_t size = 1; size <= name.size() && !is_implied; ++size) {
-      acl.name = name.substr(0, size);
-      is_implied = here_.own_patterns.contains(acl);
-    }
-    return is_implied;
-  }
-
   void take_permission(const Acl& acl) {
     if (invalid_denials_.has(acl)) {
       choice_.problem =
@@ -112,7 +99,7 @@ class Chooser {
       return;
     }
     const bool covers_own = acl.type == ResourceType::topic && covers_one(acl, here_.own_topics);
-    chosen_[acl] = chosen_[acl] || (!covers_own && !is_implied_here(acl));
+    chosen_[acl] = chosen_[acl] || !covers_own;
     if (!covers_own || !is_pattern(acl) || here_.copied.contains(acl)) return;
     for (const Names* const topics : {&here_.copies, &here_.promoted}) {
       for (auto at = topics->lower_bound(stem_of(acl)); at != topics->end() && covers(acl, *at); ++at) {

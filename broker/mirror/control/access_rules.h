@@ -28,7 +28,6 @@ struct AccessHere {
   Names own_topics{};  // all that are no copies of this mirror, including the promoted ones
   Names groups{};      // of the source, that the mirror selects
   std::set<metadata::Acl> copied{};
-  std::set<metadata::Acl> own_patterns{};  // the ALLOWs with a prefix or a wildcard that are not copied
   size_t room = metadata::kMirroredAccessMax;
 };
 

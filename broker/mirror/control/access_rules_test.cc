@@ -34,12 +34,6 @@ TEST_F(AccessRules, a_pattern_comes_with_the_denials_that_limit_it) {
               UnorderedElementsAre(allow("ann", "*"), deny("ann", "pay>"), deny("*", "hr")));
 }
 
-TEST_F(AccessRules, what_a_standby_has_made_of_a_pattern_does_not_come_back) {
-  here_.own_patterns = {allow("ann", "*"), allow("bob", "sh>")};
-  EXPECT_THAT(choose({{allow("ann", "shop"), allow("bob", "shop"), allow("bob", "orders")}}).created,
-              UnorderedElementsAre(allow("bob", "orders")));
-}
-
 TEST_F(AccessRules, a_pattern_that_covers_a_topic_of_this_cluster_is_narrowed_to_the_copies) {
   here_.own_topics = {"private"};
   const AclChoice choice = choose({{allow("ann", "*"), allow("bob", "sh>")}});

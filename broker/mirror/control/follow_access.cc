@@ -59,12 +59,7 @@ AccessHere access_here(const Watch& watch, const Spec& spec, const metadata::Clu
   }
   size_t others = 0;
   if (image.acls) {
-    for (const auto& each : image.acls->all) {
-      const Acl& acl = each.first;
-      if (here.copied.contains(acl)) continue;
-      ++others;
-      if (acl.allows && (acl.is_prefix || acl.name == "*")) here.own_patterns.insert(acl);
-    }
+    for (const auto& each : image.acls->all) others += here.copied.contains(each.first) ? 0U : 1U;
   }
   here.room = std::min(here.room, metadata::kAclsMax - std::min(others, metadata::kAclsMax));
   return here;
