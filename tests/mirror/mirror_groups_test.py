@@ -51,20 +51,21 @@ class Offsets(PairTest):
         common, own = f"{self.name}-common", f"{self.name}-own"
         east.commit(common, self.name, 2)
         forth.copies_offset(common, self.name)
-        disaster(forth, lambda: east.commit(own, self.name, 3))
+        disaster(forth, lambda: (east.write(self.name, "extra"), east.commit(own, self.name, 8)))
         east.start()
         west.commit(common, self.name, 4)
         back.copies_offset(common, self.name)
         west.demand("DeleteGroups", 1, GroupsNames=[common])
         wait(lambda: east.committed(common, self.name)[0] == -1, "the deletion is copied")
-        self.assertEqual(east.committed(own, self.name)[0], 3)
+        self.assertEqual(east.committed(own, self.name)[0], 5)  # rewound to the truncation
 
     def test_a_source_cannot_send_dead_letters_to_a_topic_of_this_cluster(self) -> None:
         east, west, forth, _ = self.pair("--topics", f"{self.name},dlq.copied", "--groups", ".*")
         for side in (east, west):
             side.create("dlq.payroll")
         for group, topic in ((f"{self.name}-1", "dlq.payroll"), (f"{self.name}-2", east.create("dlq.copied"))):
-            east.demand("IncrementalAlterConfigs", 1, Resources=[{"ResourceType": GROUP, "ResourceName": group, "Configs": [{"Name": LETTERS, "Value": topic}]}])
+            configs = [{"Name": LETTERS, "Value": topic}]
+            east.demand("IncrementalAlterConfigs", 1, Resources=[{"ResourceType": GROUP, "ResourceName": group, "Configs": configs}])
 
         def letters(group: str) -> str | None:
             answer = west.demand("DescribeConfigs", 2, Resources=[{"ResourceType": GROUP, "ResourceName": group, "ConfigurationKeys": [LETTERS]}])

@@ -13,8 +13,8 @@ using Commit = SourceGroup::Commit;
 
 constexpr size_t kItemsOfCallMax = 20'000;
 
-void note_vanished(Watch& watch, const std::string& group, const Uuid& topic) {
-  watch.vanished_offsets.emplace(group, topic);
+void note_vanished(Watch& watch, const std::string& group, const PartitionId& partition) {
+  watch.vanished_offsets.emplace(group, partition);
   watch.looks_for_deleted_groups = true;
 }
 
@@ -27,7 +27,7 @@ void remember(Watch& watch, GroupReading& reading) {
   };
   std::erase_if(watch.groups, [&](const auto& each) {
     if (!reading.outcome || !is_gone(each)) return false;
-    for (const auto& position : each.second.positions) note_vanished(watch, each.first, position.first.first);
+    for (const auto& position : each.second.positions) note_vanished(watch, each.first, position.first);
     return true;
   });
   for (const auto& [name, read] : reading.groups) {
@@ -36,7 +36,7 @@ void remember(Watch& watch, GroupReading& reading) {
     SourceGroup& group = watch.groups[name];
     for (auto at = group.positions.begin(); at != group.positions.end();) {
       const bool stays = group.is_share == read.is_share && read.commits.contains(at->first);
-      if (!stays) note_vanished(watch, name, at->first.first);
+      if (!stays) note_vanished(watch, name, at->first);
       at = stays ? std::next(at) : group.positions.erase(at);
     }
     group.is_share = read.is_share;
@@ -181,7 +181,14 @@ Task<Status> commit_groups(Watch& watch, const GroupReading& reading, const std:
   }
   Calls calls(*offsets);
   for (const GroupHere& group : here) {
-    const std::vector<GroupCopy::Item> items = deleted_items(group, reading);
+    std::vector<GroupCopy::Item> items = deleted_items(group, reading);
+    // A source without topic IDs may have deleted the topic with its offsets, and created it again.
+    std::erase_if(items, [&](const GroupCopy::Item& item) {
+      const PartitionReport* const report = survey.find(item.topic, item.partition);
+      if (report != nullptr && report->halt == Halt::diverged) return true;
+      if (report != nullptr && (report->is_checked || reading.final.contains(item.topic))) return false;
+      return watch.looks_for_deleted_groups = true;
+    });
     if (!items.empty()) calls.add(group.is_share ? Step::forget_shares : Step::forget, group.group, items);
   }
   for (auto& each : watch.groups) {
@@ -208,12 +215,16 @@ Task<std::vector<GroupHere>> look_for_deleted_groups(Watch& watch, const Spec& s
   watch.looks_for_deleted_groups = !here;
   if (!here) co_return std::vector<GroupHere>();
   const auto vanished = std::exchange(watch.vanished_offsets, {});
-  std::erase_if(*here, [&](const GroupHere& one) {
+  for (GroupHere& one : *here) {
     // A former primary's own offsets count as copied, although the new primary may never have had them.
-    if (yielded.contains(one.topic)) {
-      if (!vanished.contains({one.group, one.topic})) return true;
-      watch.vanished_offsets.emplace(one.group, one.topic);
-    }
+    if (!yielded.contains(one.topic)) continue;
+    std::erase_if(one.positions, [&](const auto& each) {
+      return !vanished.contains({one.group, {one.topic, each.first}});
+    });
+    for (const auto& each : one.positions)
+      watch.vanished_offsets.emplace(one.group, PartitionId{one.topic, each.first});
+  }
+  std::erase_if(*here, [&](const GroupHere& one) {
     return !spec.has_group(one.group) ||
            std::ranges::none_of(one.positions, [](const auto& each) { return each.second.is_copied; });
   });
