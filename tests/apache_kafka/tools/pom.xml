@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Apache Kafka's command-line tools. Their version differs from the broker's, because kafka-tools 4.4.0 is not on Maven Central. -->
+<!-- Apache Kafka's command-line tools. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.millrace.tests</groupId>
@@ -7,7 +7,7 @@
   <version>1</version>
   <packaging>pom</packaging>
   <properties>
-    <kafka.tools.version>4.3.2</kafka.tools.version>
+    <kafka.tools.version>4.4.0</kafka.tools.version>
     <scala.binary>2.13</scala.binary>
     <log4j.version>2.25.5</log4j.version>
   </properties>

@@ -1,4 +1,5 @@
-<!-- The jars of Apache Kafka's distribution that a worker needs. connect-runtime brings connect-json and connect-transforms. -->
+<!-- The jars of Apache Kafka's distribution that a worker needs. connect-runtime brings connect-json and connect-transforms.
+     The version is that of a KafkaConnect's default image. Its errors repeat secret values, which the operator must hide. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.millrace.tests</groupId>
@@ -8,12 +9,12 @@
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>connect-runtime</artifactId>
-      <version>4.3.2</version>
+      <version>4.3.1</version>
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>connect-file</artifactId>
-      <version>4.3.2</version>
+      <version>4.3.1</version>
     </dependency>
     <dependency>
       <groupId>org.apache.logging.log4j</groupId>
