@@ -7,7 +7,7 @@ ARG BINARIES=compiled
 
 FROM debian:${DEBIAN_RELEASE}-slim AS compiled
 COPY . /src
-RUN cd /src && ./dev build && mkdir -p /out/bin && cp -r build/release/lib /out \
+RUN cd /src && rm -rf build && ./dev build && mkdir -p /out/bin && cp -r build/release/lib /out \
  && cp build/release/bin/millrace build/release/bin/millrace-broker /out/bin
 
 FROM scratch AS built-here

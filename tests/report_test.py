@@ -37,7 +37,7 @@ class Report(unittest.TestCase):
     def test_a_run_names_the_ten_slowest_tests_and_ends_in_the_summary(self):
         status, output = report(*["pass"] * 11)
         self.assertEqual(status, 0, output)
-        self.assertRegex(output, r"The slowest tests:\n( +\d+ s  t\d+\n){10}\n100% tests passed, 0 tests failed out of 11\n\nTotal Test time.*\n$")
+        self.assertRegex(output, r"The slowest tests:\n( +\d+ s  t\d+\n){10}\n100% tests passed out of 11\n\nTotal Test time.*\n$")
 
     def test_a_failure_fails_the_run_and_shows_its_output(self):
         status, output = report("print('50% tests passed'); print('the cause'); exit(1)", "pass", ci="")

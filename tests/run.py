@@ -16,7 +16,7 @@ from tests.selection import PRODUCT, Refusal, Test, gtest_filter, read_tests, se
 
 TOP = Path(__file__).resolve().parents[1]
 PRESETS = {"--release": "release", "--asan": "asan", "--tsan": "tsan"}
-COMPILERS = {"dev": ["dev"], "fuzz": ["build", "check"]}  # the sets of packages for presets that do not use GCC
+COMPILERS = {"dev": ["dev"], **dict.fromkeys(("fuzz", "asan", "tsan"), ["build", "check"])}  # the sets of packages that have their runtimes
 OPTION_WITH_VALUE = re.compile(r"-([EIjLOR]|LE|F[ACS])|--[\w-]*(regex|exclude|fixture|junit|log|parallel|repeat|timeout)[\w-]*")  # of ctest
 SELECTS_TESTS = re.compile(r"-[EILR]|--(tests-|label-|exclude-|rerun-failed)")  # likewise
 TEST_USAGE = """usage: ./dev test [--release | --asan | --tsan] [WHAT...] [ARGUMENT_OF_CTEST...]

@@ -31,7 +31,8 @@ class Kind:
 
 
 # As errors, violations of thread annotations pass the header filter, so they also count in old headers.
-LINTER = Kind(f"-{ANALYZER}*", ("-Wthread-safety", "-Werror=thread-safety"), "batch")
+# A merged unit may include Abseil without the flag that silences its #warning.
+LINTER = Kind(f"-{ANALYZER}*", ("-Wthread-safety", "-Werror=thread-safety", "-Wno-#warnings"), "batch")
 
 
 class Tidy:

@@ -227,7 +227,7 @@ def main():
         print("\n".join(wrong) or f"{len(mutants)} mutants apply")
         return bool(wrong)
     copy_sources()
-    subprocess.run(["cmake", "--preset", "release"], cwd=COPY, check=True, stdout=subprocess.DEVNULL)
+    subprocess.run([COPY / "cmake/configure", "release"], cwd=COPY, check=True, stdout=subprocess.DEVNULL)
     if arguments.operator:
         return not prove_in_operator(mutants, arguments)
     if arguments.histories:
