@@ -20,8 +20,9 @@ void CopyChecks::start() {
 
 bool CopyChecks::has_accident(const std::string& topic, const std::string& problem) const {
   const auto says = [&](const char* words) { return problem.find(words) != std::string::npos; };
+  if (says("delete.retention.ms") || says("its tombstone"))
+    return topic == "latest" && !cluster_.topic(topic).keeps_tombstones;
   if (says("deleted")) return topic.find('-') != std::string::npos || topic == "refused";  // numbered ones
-  if (says("delete.retention.ms")) return topic == "latest" && !cluster_.topic(topic).keeps_tombstones;
   return says("checksum") && (cluster_.scope().has_bit_rot || cluster_.scope().has_disk_errors);
 }
 
