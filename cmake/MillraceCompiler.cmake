@@ -57,6 +57,7 @@ elseif(NOT MILLRACE_FUZZ)
   # Hardening. The sanitizers have their own checks. Debian's compilers make position-independent programs by default.
   add_compile_options(-fstack-protector-strong -fstack-clash-protection -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)
   add_link_options(LINKER:-z,relro,-z,now,-z,noexecstack)
+  add_link_options(LINKER:--build-id)  # It matches a program with its debug symbols. Not every GCC asks for it.
 endif()
 
 # Leaves out UBSan's checks at each access to a member, which take a third of the build time. ASan also finds null

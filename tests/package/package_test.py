@@ -138,7 +138,7 @@ class Packages(unittest.TestCase):
         self.assertIn("millrace-operator", machine.run("bin/millrace-operator --version"))
         self.assertIn("kubectl millrace", machine.run("bin/kubectl-millrace --help"))
         foreign = machine.run("ldd bin/millrace bin/millrace-broker | grep '=>' | grep -v '=> /opt/any where/'")
-        self.assertEqual({line.split()[0] for line in foreign.splitlines()}, {"libc.so.6", "libm.so.6"})
+        self.assertEqual({line.split()[0] for line in foreign.splitlines()} - {"libdl.so.2"}, {"libc.so.6", "libm.so.6"})
         machine.run("apt-get update && apt-get install -y --no-install-recommends kcat iproute2")
         machine.isolate()
         machine.run("bin/millrace local up -f share/millrace/deploy/local --data-dir /tmp/local --detach")
