@@ -12,9 +12,11 @@ namespace {
 using Commit = SourceGroup::Commit;
 
 constexpr size_t kItemsOfCallMax = 20'000;
+constexpr Duration kFailedSearchPause = std::chrono::seconds(5);  // In a search, all coordinators read all offsets.
 
 void note_vanished(Watch& watch, const std::string& group, const PartitionId& partition) {
-  watch.vanished_offsets.emplace(group, partition);
+  constexpr size_t kVanishedMax = 100'000;  // A former primary keeps the others.
+  if (watch.vanished_offsets.size() < kVanishedMax) watch.vanished_offsets.emplace(group, partition);
   watch.looks_for_deleted_groups = true;
 }
 
@@ -179,15 +181,19 @@ Task<Status> commit_groups(Watch& watch, const GroupReading& reading, const std:
     context.create_offsets_topic();
     co_return Error{Errc::would_block, "the topic for offsets is being created"};
   }
+  const auto is_checked = [&](const PartitionId& id) {
+    const PartitionReport* const report = survey.find(id.first, id.second);
+    return report != nullptr && report->is_checked && report->halt != Halt::diverged;
+  };
+  if (std::erase_if(watch.awaited_checks, is_checked) != 0) watch.looks_for_deleted_groups = true;
   Calls calls(*offsets);
   for (const GroupHere& group : here) {
     std::vector<GroupCopy::Item> items = deleted_items(group, reading);
     // A source without topic IDs may have deleted the topic with its offsets, and created it again.
     std::erase_if(items, [&](const GroupCopy::Item& item) {
-      const PartitionReport* const report = survey.find(item.topic, item.partition);
-      if (report != nullptr && report->halt == Halt::diverged) return true;
-      if (report != nullptr && (report->is_checked || reading.final.contains(item.topic))) return false;
-      return watch.looks_for_deleted_groups = true;
+      if (is_checked({item.topic, item.partition})) return false;
+      watch.awaited_checks.emplace(item.topic, item.partition);
+      return true;
     });
     if (!items.empty()) calls.add(group.is_share ? Step::forget_shares : Step::forget, group.group, items);
   }
@@ -209,11 +215,16 @@ Task<std::vector<GroupHere>> look_for_deleted_groups(Watch& watch, const Spec& s
     if (each.second->told_at > Offset{0}) yielded.insert(each.second->id);
   }
   if (copies.empty() || spec.groups.is_empty()) watch.vanished_offsets.clear();
-  if (copies.empty() || spec.groups.is_empty() || (!watch.looks_for_deleted_groups && reading.final.empty()))
+  const bool is_due = watch.looks_for_deleted_groups && watch.context.clock->now() >= watch.searches_again_at;
+  if (copies.empty() || spec.groups.is_empty() || (!is_due && reading.final.empty()))
     co_return std::vector<GroupHere>();
   Result<std::vector<GroupHere>> here = co_await offsets_here(watch.context, std::move(copies));
   watch.looks_for_deleted_groups = !here;
-  if (!here) co_return std::vector<GroupHere>();
+  if (!here) {
+    watch.searches_again_at = watch.context.clock->now() + kFailedSearchPause;
+    co_return std::vector<GroupHere>();
+  }
+  watch.awaited_checks.clear();
   const auto vanished = std::exchange(watch.vanished_offsets, {});
   for (GroupHere& one : *here) {
     // A former primary's own offsets count as copied, although the new primary may never have had them.
@@ -249,13 +260,16 @@ Task<std::vector<GroupHere>> confirm_deletions(Watch& watch, Source& source, con
     if (view && view->find(each.second->name, each.second->source_id) != nullptr) present.insert(each.second->id);
   }
   const auto before = std::exchange(watch.missing_offsets, {});
-  std::erase_if(here, [&](const GroupHere& one) {
-    if (!present.contains(one.topic)) return true;
-    if (reading.final.contains(one.topic) || before.contains({one.group, one.topic})) return false;
-    watch.missing_offsets.emplace(one.group, one.topic);
-    return true;
-  });
-  if (!watch.missing_offsets.empty()) watch.looks_for_deleted_groups = true;
+  std::erase_if(here, [&](const GroupHere& one) { return !present.contains(one.topic); });
+  for (GroupHere& one : here) {
+    for (const GroupCopy::Item& item : deleted_items(one, reading)) {
+      // A confirmed one stays in the set, because a group that has moved keeps it, and the next search finds it again.
+      const auto missing = watch.missing_offsets.emplace(one.group, PartitionId{one.topic, item.partition}).first;
+      if (reading.final.contains(one.topic) || before.contains(*missing)) continue;
+      one.positions.erase(item.partition);
+      watch.looks_for_deleted_groups = true;
+    }
+  }
   co_return here;
 }
 

@@ -101,7 +101,9 @@ struct Watch {
   std::map<std::string, SourceGroup> groups;
   std::map<std::string, ConfigValues> group_configs;  // as they were last copied
   bool looks_for_deleted_groups = true;
-  std::set<std::pair<std::string, Uuid>> missing_offsets;          // groups and topics, at the last such search
+  TimePoint searches_again_at{};         // after a failure
+  std::set<PartitionId> awaited_checks;  // copies in which that search could delete nothing yet
+  std::set<std::pair<std::string, PartitionId>> missing_offsets;   // by group, at the last such search
   std::set<std::pair<std::string, PartitionId>> vanished_offsets;  // that the source was seen to have, and then to lack
   uint64_t final_group_copies = 0;
   bool is_promoting = false;

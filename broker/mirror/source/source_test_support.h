@@ -3,6 +3,7 @@
 #include <array>
 #include <functional>
 #include <list>
+#include <map>
 #include <utility>
 
 #include "broker/base/endian.h"
@@ -14,7 +15,7 @@
 
 namespace millrace::mirror {
 
-// Answers ApiVersions, and takes every other request but Fetch for Metadata.
+// Answers ApiVersions, Fetch and the requests that serve() names, and takes every other one for Metadata.
 class FakeSource {
  public:
   FakeSource(io::Network& network, io::EventLoop& loop)
@@ -26,7 +27,20 @@ class FakeSource {
   void cut_cables() {
     for (const Peer& peer : peers_) io::sim::SimNetwork::cut_cable(*peer.stream);
   }
+  template <class Request>
+  void serve(std::function<typename Request::Response(const Request&)> respond) {
+    if (Request::kApiKey != protocol::ApiKey::metadata)
+      versions.api_keys.push_back({static_cast<int16_t>(Request::kApiKey), Request::kMinVersion, Request::kMaxVersion});
+    served_[Request::kApiKey] = [respond](const Bytes& body, int16_t version, protocol::Writer& writer) {
+      respond(Request::decode(body, version).value()).encode(writer, version);
+    };
+  }
 
+  protocol::ApiVersionsResponse versions{.api_keys = {{static_cast<int16_t>(protocol::ApiKey::api_versions), 0, 3},
+                                                      {static_cast<int16_t>(protocol::ApiKey::metadata), 4, 12},
+                                                      {static_cast<int16_t>(protocol::ApiKey::fetch), 4, 18}},
+                                         .supported_features = {},
+                                         .finalized_features = {}};
   const io::Endpoint address{"source", 9092};
   std::function<Bytes(int16_t version)> fetch_body;
 
@@ -55,10 +69,9 @@ class FakeSource {
     protocol::Writer writer;
     protocol::begin_response(writer, api, request.version, request.correlation_id);
     if (api == protocol::ApiKey::api_versions) {
-      protocol::ApiVersionsResponse response;
-      response.api_keys = {{static_cast<int16_t>(protocol::ApiKey::metadata), 4, 12},
-                           {static_cast<int16_t>(protocol::ApiKey::fetch), 4, 18}};
-      response.encode(writer, request.version);
+      versions.encode(writer, request.version);
+    } else if (served_.contains(api)) {
+      served_.at(api)(frame.slice(request.body_at, frame.size() - request.body_at), request.version, writer);
     } else if (api == protocol::ApiKey::fetch) {
       writer.raw(fetch_body(request.version).view());
     } else {
@@ -77,6 +90,7 @@ class FakeSource {
     }
   }
 
+  std::map<protocol::ApiKey, std::function<void(const Bytes&, int16_t, protocol::Writer&)>> served_;
   std::list<Peer> peers_;
   const std::unique_ptr<io::Listener> listener_;
 };

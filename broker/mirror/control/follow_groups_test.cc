@@ -1,0 +1,168 @@
+// When a mirror deletes the offsets that it has copied, and how often it searches for them.
+#include <gmock/gmock.h>
+
+#include "broker/mirror/control/control_test_support.h"
+#include "broker/protocol/messages/find_coordinator.h"
+#include "broker/protocol/messages/list_groups.h"
+#include "broker/protocol/messages/offset_fetch.h"
+
+namespace millrace::mirror {
+namespace {
+
+// The source has no topic IDs. The groups g and h have offsets in both partitions of t, there and here.
+class DeletedOffsets : public ControlTest {
+ protected:
+  using Offsets = std::set<std::pair<std::string, int32_t>>;  // groups and partitions
+
+  DeletedOffsets() {
+    create(std::string(metadata::kOffsetsTopic), Uuid::from_random(3, 4), 1);
+    create("t", id_, 2);
+    put({.id = id_, .name = "t", .mirror = "m"});
+    show_at_source("t", Uuid());
+    report_.leader_epoch = LeaderEpoch{0};
+    report_.high_watermark = report_.log_end = report_.source_end = Offset{9};
+    report_.is_checked = true;
+    server_.serve<protocol::FindCoordinatorRequest>([](const auto&) { return protocol::FindCoordinatorResponse(); });
+    server_.serve<protocol::ListGroupsRequest>([this](const auto&) {
+      protocol::ListGroupsResponse response;
+      for (const auto& each : there_) {
+        if (response.groups.empty() || response.groups.back().group_id != each.first)
+          response.groups.emplace_back().group_id = each.first;
+      }
+      return response;
+    });
+    server_.serve<protocol::OffsetFetchRequest>([this](const auto& request) { return fetch(request); });
+    context_.call_broker = [this](BrokerId, Step step, const Bytes& body, Duration, const auto& done) {
+      done(take(step, body));
+    };
+  }
+
+  protocol::OffsetFetchResponse fetch(const protocol::OffsetFetchRequest& request) const {
+    protocol::OffsetFetchResponse response;
+    for (const auto& asked : request.groups) {
+      response.groups.emplace_back().group_id = asked.group_id;
+      auto& topic = response.groups.back().topics.emplace_back();
+      topic.name = "t";
+      for (const auto& [group, partition] : there_) {
+        if (group == asked.group_id) topic.partitions.push_back({.partition_index = partition, .committed_offset = 5});
+      }
+    }
+    return response;
+  }
+
+  Result<Bytes> take(Step step, const Bytes& body) {
+    if (step == Step::survey) {
+      SurveyResponse response;
+      response.topics[id_] = {{PartitionIndex{0}, report_}, {PartitionIndex{1}, report_}};
+      return metadata::encode_value(response);
+    }
+    if (step == Step::list_offsets) {
+      ++searches_;
+      if (fails_searches_) return Error{Errc::io, "too many offsets"};
+      std::vector<GroupHere> groups;
+      for (const auto& [group, partition] : here_) {
+        if (groups.empty() || groups.back().group != group) groups.push_back({.group = group, .topic = id_});
+        groups.back().positions[PartitionIndex{partition}] = {Offset{5}, true};
+      }
+      return metadata::encode_value(groups);
+    }
+    const auto groups = metadata::decode_value<std::vector<GroupCopy>>(body.view()).value();
+    for (const GroupCopy& group : groups) {
+      for (const GroupCopy::Item& item : group.items) {
+        if (step == Step::forget && !have_moved_) here_.erase({group.group, item.partition.value()});
+      }
+    }
+    return metadata::encode_value(std::vector(groups.size(), CommitOutcome::done));
+  }
+
+  // Returns the number of searches.
+  int follow(int rounds, const std::set<Uuid>& final = {}) {
+    searches_ = 0;
+    for (; rounds > 0; --rounds) {
+      const SourceView view = run(source_.view(std::nullopt)).value();
+      const Status followed = run(follow_groups(watch_, source_, view, final));
+      EXPECT_TRUE(followed) << followed.error().to_string();
+      scheduler_.run_for(std::chrono::seconds(1));
+    }
+    return searches_;
+  }
+
+  const Offsets all_{{"g", 0}, {"g", 1}, {"h", 0}, {"h", 1}};
+  Offsets there_ = all_, here_ = all_;
+  PartitionReport report_;
+  bool have_moved_ = false, fails_searches_ = false;
+  int searches_ = 0;
+};
+
+TEST_F(DeletedOffsets, a_topic_that_is_created_again_at_the_source_does_not_take_them_with_it) {
+  follow(2);
+  there_.clear();
+  report_.is_checked = false;
+  follow(5);
+  EXPECT_EQ(here_, all_);
+  report_.halt = Halt::diverged;
+  watch_.looks_for_deleted_groups = true;
+  follow(5);
+  follow(1, {id_});
+  EXPECT_EQ(here_, all_);
+}
+
+TEST_F(DeletedOffsets, a_promotion_deletes_none_in_a_copy_that_is_not_checked) {
+  there_.clear();
+  report_.is_checked = false;
+  follow(1, {id_});
+  EXPECT_EQ(here_, all_);
+  report_.is_checked = true;
+  follow(1, {id_});
+  EXPECT_THAT(here_, ::testing::IsEmpty());
+}
+
+TEST_F(DeletedOffsets, the_search_rests_until_the_copy_is_checked) {
+  there_ = {{"h", 0}, {"h", 1}};
+  report_.is_checked = false;
+  EXPECT_EQ(follow(20), 2);
+  report_.is_checked = true;
+  follow(3);
+  EXPECT_EQ(here_, there_);
+}
+
+TEST_F(DeletedOffsets, the_search_ends_although_groups_that_have_moved_keep_them) {
+  have_moved_ = true;
+  follow(1);
+  there_ = {{"h", 0}, {"h", 1}};
+  follow(2);  // The first search has missed g, and the second one will miss h, too.
+  there_.clear();
+  follow(5);
+  EXPECT_EQ(follow(20), 0);
+}
+
+TEST_F(DeletedOffsets, a_search_that_fails_is_repeated_after_a_pause) {
+  there_.clear();
+  fails_searches_ = true;
+  EXPECT_EQ(follow(20), 4);
+  fails_searches_ = false;
+  follow(7);
+  EXPECT_THAT(here_, ::testing::IsEmpty());
+}
+
+TEST_F(DeletedOffsets, two_searches_must_agree_on_each_partition) {
+  there_.erase({"g", 0});
+  follow(1);
+  there_.clear();  // The topic is deleted, and one broker still shows it.
+  follow(1);
+  show_at_source("t", Uuid(), protocol::ErrorCode::unknown_topic_or_partition);
+  follow(3);
+  EXPECT_EQ(here_, (Offsets{{"g", 1}, {"h", 0}, {"h", 1}}));
+}
+
+TEST_F(DeletedOffsets, a_former_primary_deletes_only_those_that_it_has_seen_at_the_source) {
+  put({.id = id_, .name = "t", .mirror = "m", .told_at = Offset{1}});
+  there_ = {{"g", 0}};
+  follow(3);
+  there_.clear();
+  follow(5);
+  EXPECT_EQ(here_, (Offsets{{"g", 1}, {"h", 0}, {"h", 1}}));
+}
+
+}  // namespace
+}  // namespace millrace::mirror
