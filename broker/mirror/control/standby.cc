@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/base/strings.h"
+#include "broker/metadata/image/features.h"
 #include "broker/metadata/image/recovery.h"
 #include "broker/mirror/control/tasks.h"
 
@@ -164,6 +165,28 @@ Result<std::optional<TopicStep>> step_for(const metadata::ClusterImage& image, c
   return std::optional(std::move(step));
 }
 
+// Returns those of the deleted topics that the source may still treat as its own, although it has acknowledged their
+// `follow`. Releases that lack kCheckedCopiesLevel ignore that message.
+Task<Result<std::set<Uuid>>> ignored_by_source(Watch& watch, Source& source,
+                                               std::vector<const MirroredTopic*> deleted) {
+  std::set<Uuid> ignored;
+  if (deleted.empty()) co_return ignored;
+  CO_TRY_ASSIGN(const bool obeys, co_await source.has_level(metadata::kCheckedCopiesLevel));
+  if (obeys) co_return ignored;
+  CO_TRY_ASSIGN(const auto states, co_await states_at_source(watch, source));
+  std::vector<std::string> names;
+  for (const MirroredTopic* const entry : deleted) names.push_back(entry->name);
+  Task<Result<SourceView>> viewing = source.view(std::move(names));
+  CO_TRY_ASSIGN(const SourceView view, co_await viewing);
+  for (const MirroredTopic* const entry : deleted) {
+    const auto state = states.find(entry->name);
+    const bool follows = state != states.end() && state->second != protocol::mirror_state::kPromoted &&
+                         state->second != protocol::mirror_state::kReadOnly;
+    if (!follows && !view.lacks(entry->name, entry->source_id)) ignored.insert(entry->id);
+  }
+  co_return ignored;
+}
+
 }  // namespace
 
 Task<Result<Response>> tell_source(Watch& watch, Source& source, Message message, const SourceView* view) {
@@ -177,6 +200,7 @@ Task<Result<Response>> tell_source(Watch& watch, Source& source, Message message
   request.cluster_id = image->cluster_id;
   request.metadata_offset = image->applied.value();
   std::vector<TopicStep> acknowledged;
+  std::vector<const MirroredTopic*> deleted;
   for (const MirroredTopic* const entry : topics_of(*image, watch.name)) {
     if (!is_due(*image, *entry, message)) continue;
     Request::TopicHandOver& one = request.hand_overs.emplace_back();
@@ -187,6 +211,7 @@ Task<Result<Response>> tell_source(Watch& watch, Source& source, Message message
       one.ends.resize(seen->partitions.size());  // only their number counts; see check_read_only()
     if (message != Message::follow) continue;
     const metadata::TopicImage* const topic = image->find_topic(entry->id);
+    if (topic == nullptr) deleted.push_back(entry);
     one.first_epoch = topic == nullptr ? 0 : first_epoch_of(*topic).value();
     one.promoted_ms = entry->promoted_ms;
     for (const Offset end : entry->ends) one.ends.push_back(end.value());
@@ -200,6 +225,8 @@ Task<Result<Response>> tell_source(Watch& watch, Source& source, Message message
   // A source that denies this has not been made read-only, unless its ACLs have changed since.
   if (!accepted && !(message == Message::accept_writes && accepted.error().code == Errc::permission_denied))
     co_return accepted.error();
+  CO_TRY_ASSIGN(const std::set<Uuid> ignored, co_await ignored_by_source(watch, source, std::move(deleted)));
+  std::erase_if(acknowledged, [&](const TopicStep& step) { return step.next && ignored.contains(step.next->id); });
   CO_TRY(co_await watch.context.step_topics(std::move(acknowledged)));
   co_return response;
 }

@@ -89,6 +89,11 @@ TopicStatus topic_status(const Watch& watch, const metadata::ClusterImage& image
   status.notes = entry.notes;
   status.state = states::kDeleted;
   const metadata::TopicImage* const topic = image.find_topic(entry.id);
+  if (topic == nullptr && entry.message == MirroredTopic::Message::follow) {
+    status.problem =
+        "the source may still accept writes to this deleted topic; if it is running, delete the topic there too, or "
+        "upgrade it";
+  }
   if (topic == nullptr) return status;
   status.state = state_of(entry, mirror);
   status.partition_count = static_cast<int32_t>(topic->partitions.size());

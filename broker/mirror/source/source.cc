@@ -56,6 +56,12 @@ const SourceTopic* SourceView::find(const std::string& name, const Uuid& id) con
   return is_same && found->second.error == ErrorCode::none ? &found->second : nullptr;
 }
 
+bool SourceView::lacks(const std::string& name, const Uuid& id) const {
+  const auto found = topics.find(name);
+  if (found == topics.end() || find(name, id) != nullptr) return false;
+  return found->second.error == ErrorCode::none || found->second.error == ErrorCode::unknown_topic_or_partition;
+}
+
 void Source::use(AccessPointer access) {
   if (access == access_) return;
   access_ = std::move(access);
@@ -151,14 +157,16 @@ Task<Result<Fetched>> Source::fetch(BrokerId broker, SourcePartition partition, 
                     {}};
 }
 
-Task<Result<bool>> Source::has_mirrors() {
+Task<Result<bool>> Source::has_mirrors() { return has_level(metadata::kMirrorsLevel); }
+
+Task<Result<bool>> Source::has_level(int16_t level) {
   constexpr int16_t kWithFeatures = 3;
   const protocol::ApiVersionsRequest request = kafka_client::features_request();
   CO_TRY_ASSIGN(const protocol::ApiVersionsResponse response, co_await call(kAnyBroker, request, kWithFeatures));
-  co_return std::any_of(
-      response.finalized_features.begin(), response.finalized_features.end(), [](const auto& feature) {
-        return feature.name == metadata::kVersionFeature && feature.max_version_level >= metadata::kMirrorsLevel;
-      });
+  co_return std::any_of(response.finalized_features.begin(), response.finalized_features.end(),
+                        [level](const auto& feature) {
+                          return feature.name == metadata::kVersionFeature && feature.max_version_level >= level;
+                        });
 }
 
 Task<Result<std::vector<Offset>>> Source::offsets(BrokerId broker, const std::vector<SourcePartition>& partitions,

@@ -30,6 +30,8 @@ struct SourceView {
 
   // Null unless the source has the topic that was copied, and lets this cluster see it.
   const SourceTopic* find(const std::string& name, const Uuid& id) const;
+  // Whether the source has said that it lacks that topic. The view must have asked for it by name.
+  bool lacks(const std::string& name, const Uuid& id) const;
 };
 
 struct SourcePartition {
@@ -71,7 +73,8 @@ class Source {
   }
 
   Task<Result<SourceView>> view(std::optional<std::vector<std::string>> topics);  // nothing: all
-  Task<Result<bool>> has_mirrors();                                               // it is Millrace at kMirrorsLevel
+  Task<Result<bool>> has_level(int16_t level);  // it is Millrace, at this feature level or a higher one
+  Task<Result<bool>> has_mirrors();
   Task<Result<Fetched>> fetch(BrokerId broker, SourcePartition partition, Offset from, int32_t bytes);
   // One for each partition; kNoOffset if the broker refuses that one.
   Task<Result<std::vector<Offset>>> offsets(BrokerId broker, const std::vector<SourcePartition>& partitions,
