@@ -19,6 +19,17 @@ def principals(side: Side) -> set[str]:
     return {one["Principal"] for resource in side.demand("DescribeAcls", 2, **ANY_ACL)["Resources"] for one in resource["Acls"]}
 
 
+def reset_queue(side: Side, group: str, topic: str, offset: int) -> None:
+    side.demand("AlterShareGroupOffsets", 0, lambda: side.coordinator(group), GroupId=group,
+                Topics=[{"TopicName": topic, "Partitions": [{"PartitionIndex": 0, "StartOffset": offset}]}])
+
+
+def queue_start(side: Side, group: str, topic: str) -> int:
+    answer = side.demand("DescribeShareGroupOffsets", 0, lambda: side.coordinator(group),
+                         Groups=[{"GroupId": group, "Topics": [{"TopicName": topic, "Partitions": [0]}]}])
+    return int(answer["Groups"][0]["Topics"][0]["Partitions"][0]["StartOffset"])
+
+
 class Offsets(PairTest):
     def test_an_offset_in_truncated_records_does_not_skip_new_ones(self) -> None:
         east, west, forth, back = self.pair()
@@ -58,6 +69,21 @@ class Offsets(PairTest):
         west.demand("DeleteGroups", 1, GroupsNames=[common])
         wait(lambda: east.committed(common, self.name)[0] == -1, "the deletion is copied")
         self.assertEqual(east.committed(own, self.name)[0], 5)  # rewound to the truncation
+
+    def test_an_idle_queue_of_a_former_primary_follows_the_new_one(self) -> None:
+        east, west, forth, back = self.pair()
+        deleted, late, witness = (f"{self.name}-{label}" for label in ("deleted", "late", "witness"))
+        for group in (deleted, late):
+            reset_queue(east, group, self.name, 2)
+        forth("promote", "--wait")
+        for offset in (1, 2):  # The second round has all groups behind it.
+            west.commit(witness, self.name, offset)
+            back.copies_offset(witness, self.name)
+        west.demand("DeleteGroups", 1, GroupsNames=[deleted])
+        wait(lambda: queue_start(east, deleted, self.name) == -1, "the deletion is copied")
+        back("promote", "--wait")
+        reset_queue(west, late, self.name, 4)
+        wait(lambda: queue_start(east, late, self.name) == 4, "the progress of workers that move last is copied")
 
     def test_a_source_cannot_send_dead_letters_to_a_topic_of_this_cluster(self) -> None:
         east, west, forth, _ = self.pair("--topics", f"{self.name},dlq.copied", "--groups", ".*")

@@ -31,7 +31,12 @@ TEST(CopiedCommits, a_share_group_keeps_the_progress_that_it_has_made_here) {
   EXPECT_EQ(share_copy_of(copied, Offset{5}, entry), ShareCopy::replaces);
   EXPECT_EQ(share_copy_of(own, Offset{5}, entry), ShareCopy::same);
   EXPECT_EQ(share_copy_of(own, Offset{15}, entry), ShareCopy::replaces);
+  const coordinator::ShareHead idle{.end = Offset{10}, .start = Offset{10}};
+  EXPECT_EQ(share_copy_of(idle, Offset{10}, entry), ShareCopy::same);
   entry.told_at = Offset{1};
+  EXPECT_EQ(share_copy_of(idle, Offset{10}, entry), ShareCopy::marks);
+  EXPECT_EQ(share_copy_of(own, Offset{10}, entry), ShareCopy::same);
+  EXPECT_EQ(share_copy_of(copied, Offset{10}, entry), ShareCopy::same);
   EXPECT_EQ(share_copy_of(own, Offset{5}, entry), ShareCopy::differs);
   entry.stage = Stage::promoted;
   EXPECT_EQ(share_copy_of(own, Offset{15}, entry), ShareCopy::same);

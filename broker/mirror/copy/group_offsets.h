@@ -22,7 +22,12 @@ Task<CommitOutcome> forget_share_copy(const Context& context, GroupCopy group);
 Task<CommitOutcome> change_share_offsets(const Context& context, coordinator::ShareOffsetsChange command);
 
 // What the start offset of a share group at the source means for the group here.
-enum class ShareCopy : uint8_t { same, replaces, differs };
+enum class ShareCopy : uint8_t {
+  same,
+  replaces,
+  differs,
+  marks,  // The new primary has all progress of the group here, which therefore counts as copied from now on.
+};
 ShareCopy share_copy_of(const coordinator::ShareHead& here, Offset at_source, const MirroredTopic& entry);
 
 }  // namespace millrace::mirror

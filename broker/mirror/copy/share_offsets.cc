@@ -37,7 +37,9 @@ Task<CommitOutcome> change_share_offsets(const Context& context, ShareOffsetsCha
 }
 
 ShareCopy share_copy_of(const ShareHead& here, Offset at_source, const MirroredTopic& entry) {
-  if (here.start == at_source) return ShareCopy::same;
+  const bool has_yielded = entry.stage == Stage::copying && entry.told_at > Offset{0};
+  if (here.start == at_source)
+    return has_yielded && here.end == here.start && !here.is_copied() ? ShareCopy::marks : ShareCopy::same;
   if (here.start == kNoOffset || here.is_copied()) return ShareCopy::replaces;
   if (entry.stage == Stage::promoted) return ShareCopy::same;
   if (here.start < at_source) return ShareCopy::replaces;
@@ -50,19 +52,20 @@ Task<CommitOutcome> commit_share_copy(const Context& context, GroupCopy group) {
   if (offsets.error != GroupErrc::none) co_return outcome_of(offsets.error);
   const metadata::ImagePointer image = context.image();
   ShareOffsetsChange command{std::move(group.group), ShareOffsetsChange::Kind::reset};
-  bool differs = false, is_promoted = true;
+  bool differs = false, is_needed = false;
   for (const GroupCopy::Item& item : group.items) {
     const MirroredTopic* const entry = find_mirrored(*image, item.topic);
     if (entry == nullptr || image->find_topic(item.topic) == nullptr) co_return CommitOutcome::try_again;
     const ShareCopy effect = share_copy_of(head_in(offsets, item.topic, item.partition), item.offset, *entry);
     differs = differs || effect == ShareCopy::differs;
-    if (effect != ShareCopy::replaces) continue;
+    if (effect != ShareCopy::replaces && effect != ShareCopy::marks) continue;
     command.items.push_back({item.topic, item.partition, item.offset, ShareHead::copied_epochs()});
-    is_promoted = is_promoted && entry->stage == Stage::promoted;
+    is_needed = is_needed || (effect == ShareCopy::replaces && entry->stage != Stage::promoted);
   }
   const CommitOutcome outcome = co_await change_share_offsets(context, std::move(command));
-  if (outcome == CommitOutcome::has_members && !is_promoted) co_return CommitOutcome::held_up;
-  co_return outcome == CommitOutcome::done&& differs ? CommitOutcome::differs : outcome;
+  if (outcome == CommitOutcome::has_members && is_needed) co_return CommitOutcome::held_up;
+  if (differs && outcome <= CommitOutcome::has_members) co_return CommitOutcome::differs;
+  co_return outcome;
 }
 
 Task<CommitOutcome> forget_share_copy(const Context& context, GroupCopy group) {
