@@ -200,6 +200,20 @@ class Access(PairTest):
         time.sleep(10)
         self.assertEqual([principals(east), principals(west)], [set(), set()])
 
+    def test_a_former_primary_gets_a_permission_of_the_new_one_but_not_its_narrowed_wildcard(self) -> None:
+        def resources(side: Side) -> set[str]:
+            return {resource["ResourceName"] for resource in side.demand("DescribeAcls", 2, **ANY_ACL)["Resources"]}
+
+        east, west, forth, back = self.pair("--acls", east=secured(), west=secured())
+        west.create("private")
+        allow(east, acl("ann", "READ", "TOPIC"))
+        forth("promote", "--wait")
+        self.assertEqual(resources(west), {self.name})
+        back.copies(new := west.create(f"{self.name}-new"))
+        allow(west, acl("ann", "READ", "TOPIC", new))
+        back("promote", "--wait")
+        self.assertEqual(resources(east), {"*", new})
+
     def test_a_common_quota_follows_the_new_primary_and_a_different_one_stays(self) -> None:
         def limit(side: Side, user: str, rate: float) -> None:
             with Admin(side.bootstrap) as admin:

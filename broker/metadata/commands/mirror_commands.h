@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <variant>
 
 #include "broker/metadata/commands/commands.h"
@@ -57,9 +58,10 @@ struct CreateSavedTopic {
 struct FollowAcls {
   std::string mirror;
   std::vector<Acl> created;
-  std::vector<Acl> kept{};     // These stay if they exist, and are not created.
-  std::vector<Acl> revoked{};  // The source had copied these from this cluster, and has deleted them.
-  bool is_paired = false;      // The source has a mirror of this cluster.
+  std::vector<Acl> kept{};                   // These stay if they exist, and are not created.
+  std::vector<Acl> revoked{};                // The source had copied these from this cluster, and has deleted them.
+  bool is_paired = false;                    // The source has a mirror of this cluster.
+  std::set<std::string> copied_by_source{};  // the topics of that mirror, including promoted and deleted ones
 };
 
 // The same for quotas. One that was set or deleted here stays as it is.

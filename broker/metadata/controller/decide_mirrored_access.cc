@@ -27,6 +27,16 @@ Following following_of(const ClusterImage& image, const Mirror& mirror) {
   return following;
 }
 
+// Whether the source may have made the ACL of a pattern of this cluster. It does so only for its copies of topics.
+bool may_be_narrowed(const ClusterImage& image, const FollowAcls& command, const Following& following, const Acl& acl) {
+  if (acl.type != ResourceType::topic) return false;
+  if (command.copied_by_source.contains(acl.name)) return true;
+  // The source may have deleted that copy or its mirror since.
+  const TopicImage* const topic = image.find_topic(acl.name);
+  const MirroredTopic* const entry = topic == nullptr ? nullptr : find_mirrored(image, topic->id);
+  return entry != nullptr ? entry->told_at > Offset{0} : command.is_paired || following.was_primary;
+}
+
 void add_mirror(Records& records, const Mirror& before, Mirror next) {
   if (next != before) add(records, MirrorRecord{before.name, std::make_shared<const Mirror>(std::move(next))});
 }
@@ -64,8 +74,8 @@ Status add_change(Records& records, const ControllerState& state, const FollowAc
     if (!following.has_copies || exists(acl) || !listed.insert(acl).second) continue;
     // The mirror has left room for these, so another command has come between.
     if (count >= kAclsMax || listed.size() > kMirroredAccessMax) return Errc::conflict;
-    // It may be what a standby has made of that pattern. Because it is listed, it counts as deleted with the pattern.
-    if (is_implied_by_own_pattern(image, *mirror, acl)) continue;
+    // Because it is listed, it counts as deleted with the pattern.
+    if (may_be_narrowed(image, command, following, acl) && is_implied_by_own_pattern(image, *mirror, acl)) continue;
     ++count;
     add(records, AclRecord{acl, true});
   }

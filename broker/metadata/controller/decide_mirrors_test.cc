@@ -113,12 +113,37 @@ TEST_F(MirrorDecisions, what_a_standby_has_made_of_a_pattern_does_not_outlive_it
     const Acl pattern{.is_prefix = name != "*", .name = name, .principal = "User:a", .host = "*"};
     for (const bool exists : {true, false}) {
       cluster_.state.apply(cluster_.image().applied.next(), AclRecord{pattern, exists});
-      EXPECT_EQ(change(FollowAcls{"m", {narrowed}}), "ok");
+      EXPECT_EQ(change(FollowAcls{.mirror = "m", .created = {narrowed}, .is_paired = true}), "ok");
       EXPECT_EQ(cluster_.image().acls ? cluster_.image().acls->all.find(narrowed) : nullptr, nullptr);
       EXPECT_EQ(revoked().empty(), exists);
     }
     EXPECT_EQ(change(FollowAcls{"m", {}}), "ok");
   }
+}
+
+TEST_F(MirrorDecisions, a_permission_that_the_source_cannot_have_made_of_a_pattern_is_created) {
+  int users = 0;
+  const auto is_created = [&](ResourceType type, const std::string& name, FollowAcls command) {
+    Acl acl{.type = type, .name = "*", .principal = "User:" + std::to_string(++users), .host = "*"};
+    cluster_.state.apply(cluster_.image().applied.next(), AclRecord{acl, true});
+    acl.name = name;
+    command.created = {acl};
+    EXPECT_EQ(change(std::move(command)), "ok");
+    return cluster_.image().acls->all.find(acl) != nullptr;
+  };
+  const FollowAcls alone{"m", {}}, paired{.mirror = "m", .created = {}, .is_paired = true};
+  FollowAcls copying = paired;
+  copying.copied_by_source = {"t"};
+  EXPECT_TRUE(is_created(ResourceType::topic, "t", alone));
+  EXPECT_TRUE(is_created(ResourceType::topic, "absent", alone));
+  EXPECT_TRUE(is_created(ResourceType::topic, "t", paired));
+  EXPECT_TRUE(is_created(ResourceType::group, "t", copying));
+  EXPECT_FALSE(is_created(ResourceType::topic, "t", copying));
+  MirroredTopic next = entry();
+  next.told_at = Offset{1};
+  EXPECT_EQ(change(StepTopics{{{entry(), next}}}), "ok");
+  EXPECT_FALSE(is_created(ResourceType::topic, "t", alone));
+  EXPECT_FALSE(is_created(ResourceType::topic, "absent", alone));
 }
 
 TEST_F(MirrorDecisions, only_a_former_primary_deletes_its_own_permission_that_the_source_has_revoked) {

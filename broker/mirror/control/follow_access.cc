@@ -80,6 +80,9 @@ Task<Status> follow_acls(Watch& watch, Source& source) {
   AclChoice choice = choose_acls(spec, acls, access_here(watch, spec, *image, *mirror));
   metadata::FollowAcls command{watch.name, std::move(choice.created), std::move(choice.kept), {}, !mirrors.empty()};
   for (const Response::MirrorStatus& back : mirrors) {
+    for (const Response::TopicStatus& topic : back.topics) {
+      if (topic.state != protocol::mirror_state::kSkipped) command.copied_by_source.insert(topic.name);
+    }
     for (const auto& one : back.revoked_acls) {
       Result<Acl> acl =
           Acl::from({one.resource_type, one.resource_name, one.pattern_type, spec.principal_here(one.principal),

@@ -130,6 +130,9 @@ Task<Status> Promotion::make_source_read_only() {
     const Status copied = co_await follow_groups(watch_, source_, view_, none);
     if (!copied) co_return offsets_not_copied(copied.error());
   }
+  // Afterwards the source's mirror lists all these topics, so their new ACLs would look like narrowed patterns.
+  // copy_last_settings() reports a failure.
+  [[maybe_unused]] const Status tried = co_await follow_access(watch_, source_);
   switch_until_ms_ = context_.clock->wall_ms() + kSwitchLeaseMs;
   CO_TRY(co_await set_message(Message::none, Message::refuse_writes));
   for (const TimePoint end = context_.clock->now() + kPatience;;) {
