@@ -7,9 +7,11 @@ from tests.mirror.mirror_test_support import Millrace, Mirror, MirrorTest, consu
 
 from tests.backup import backup_test_support
 from tests.mirror.sides import Side, Transactor, encode
+from tests.schemas.support import Rest, record, with_registry
 from tests.support.tiered import EARLIEST_LOCAL, connect, metric
 from tests.tiering.tiered_test_support import PROPERTIES, TIERED, shared_store
 
+CHECKED_COPIES_LEVEL = 11
 FILLER = encode([(None, b"x" * 10_000)])  # A segment has six of these.
 
 
@@ -97,6 +99,39 @@ class Storage(MirrorTest):
         wait(lambda: rebuilt.log(topic) == self.source.log(topic), "the cluster is restored")
         self.assertEqual(rebuilt.committed(self.name, topic)[0], 7)
         self.assertEqual(rebuilt.write(topic, "c"), 35)
+
+    def test_clusters_that_are_restored_from_one_backup_of_a_copied_registry_share_no_schema_id(self) -> None:
+        prefix, properties = secrets.token_hex(4), backup_test_support.BackupTest.properties
+
+        def site(has_bucket: bool = True, **more: object) -> tuple[Millrace, Rest]:
+            side = Millrace(**{**(properties if has_bucket else {}), **more})
+            if has_bucket:
+                connect(side.broker, self.store, self.store, prefix)
+            rest = with_registry(side.broker).rest
+            features = self.own(side).demand("ApiVersions", 3, ClientSoftwareName="test", ClientSoftwareVersion="1")["FinalizedFeatures"]
+            self.assertGreaterEqual({one["Name"]: one["MaxVersionLevel"] for one in features}["millrace.version"], CHECKED_COPIES_LEVEL)
+            return side, rest
+
+        def register(rest: Rest) -> list[int]:
+            return [rest.register(f"new-{number}", record(f"New{number}")) for number in range(3)]
+
+        (source, first), (target, second) = site(has_bucket=False), site()
+        ids = [old := first.register("old", record("Old"))]
+        mirror = self.mirror("--topics", "_schemas", source=source, target=target)
+        mirror.copies("_schemas")
+        mirror("promote", "--wait", "--keep-source")
+        promoted, tick = time.time(), target.create("tick")
+        wait(lambda: target.write(tick, "a") and metric("backup_last_point_timestamp_seconds", target.broker) > promoted, "there is a new restore point")
+        point_ms = round(1000 * metric("backup_last_point_timestamp_seconds", target.broker))
+        ids += register(second)
+        target.broker.kill()
+        for name in ("one", "other"):
+            _, rest = site(millrace_restore_from=backup_test_support.NAME, millrace_restore_time_ms=point_ms, millrace_backup_name=name)
+            wait(lambda rest=rest: rest.code("GET", f"/schemas/ids/{old}") == 200, "the registry is restored")
+            self.assertEqual(rest.get("/subjects"), ["old"])
+            self.assertEqual(rest.get(f"/schemas/ids/{old}")["schema"], record("Old"))
+            ids += register(rest)
+        self.assertEqual(len(set(ids)), 10, ids)
 
     def test_a_copy_goes_on_while_it_moves_between_brokers(self) -> None:
         target, topic = self.own(Millrace(3, min_insync_replicas=1)), self.source.create(self.name)

@@ -10,6 +10,7 @@
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/level_in_use.h"
 #include "broker/metadata/image/live_store.h"
+#include "broker/metadata/image/mirrors.h"
 #include "broker/metadata/placement/placement.h"
 #include "broker/metadata/state/controller_state.h"
 
@@ -147,6 +148,8 @@ Status add_change(std::vector<machine::Record>& records, const ClusterImage& ima
   for (size_t i = 0; i < placed.size(); ++i) topic.partitions[i] = new_partition(image, placed[i], context.now.wall_ms);
   topic.config[std::string(kFirstEpoch)] = std::to_string(last.value() + kRestoredEpochStep);
   topic.config[std::string(kRestoreId)] = restore->id.to_string();
+  // It is no copy any more, and this cluster may be at a level whose brokers create logs without that ID.
+  topic.config.erase(std::string(kCopyId));
   add_whole_topic(records, topic);
   const Uuid store = live_store_of(image);
   for (const RemoteLog& log : command.logs) {

@@ -5,6 +5,7 @@
 #include "broker/metadata/controller/recovery_decisions.h"
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/level_in_use.h"
+#include "broker/metadata/image/mirrors.h"
 #include "broker/metadata/image/trash_size.h"
 
 namespace millrace::metadata {
@@ -73,6 +74,16 @@ TEST_F(RecoveryDecisions, a_restored_subscription_to_client_metrics_needs_and_ke
   ASSERT_TRUE(change({settings}));
   EXPECT_EQ(image().metric_subscription("s"), (ConfigValues{{"metrics", "*"}}));
   EXPECT_EQ(image().cluster_config.at(std::string(kLevelInUse)), "7");
+}
+
+TEST_F(RecoveryDecisions, a_restored_copy_does_not_depend_on_a_level_that_the_cluster_can_lack) {
+  const Restore restore{.id = cluster_.uuid(), .stage = Restore::Stage::creating};
+  cluster_.state.apply(image().applied.next(), RestoreRecord{restore.id, restore});
+  TopicImage copy{.id = cluster_.uuid(), .name = "t", .partitions = {{.replicas = {BrokerId{1}}}}, .config = {}};
+  copy.config[std::string(kCopyId)] = copy.id.to_string() + "/" + cluster_.uuid().to_string();
+  ASSERT_FALSE(copy_id_of(copy).is_zero());
+  ASSERT_TRUE(change({RestoreTopic{restore.id, copy, {}}}));
+  EXPECT_TRUE(copy_id_of(*image().find_topic(copy.id)).is_zero());
 }
 
 TEST_F(RecoveryDecisions, a_backup_and_a_hold_expire_after_the_bucket_was_removed) {
