@@ -208,7 +208,11 @@ Result<bool> Partition::correct(LeaderEpoch epoch, const Correction::Entry& answ
     // retention removed, and the state of their producers with them.
     starts_over = starts_over || to <= answer.leader_log_start;
     if (keeps < high_watermark_) {
-      kLog.warn("an unclean leader election removed committed records",
+      // A replica that was down during a mirror's truncation cannot tell it from an unclean election.
+      const bool may_be_mirror = config_.is_copy() || config_.first_epoch > LeaderEpoch{0};
+      kLog.warn(config_.cut_of(id_.partition) != kNoOffset ? "a mirror's truncation removed committed records"
+                : may_be_mirror ? "an unclean leader election or a mirror's truncation removed committed records"
+                                : "an unclean leader election removed committed records",
                 {{"topic", id_.topic}, {"partition", id_.partition}, {"from", keeps}, {"to", high_watermark_}});
     }
     kLog.info("log truncated to match the log of a new leader", {{"topic", id_.topic},

@@ -2,7 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include "broker/base/logger.h"
 #include "broker/io/sim/sim_event_loop.h"
+#include "broker/metadata/image/mirrors.h"
 #include "broker/replication/replication_test_support.h"
 
 namespace millrace::replication {
@@ -222,6 +224,27 @@ TEST_F(PartitionFollowerTest, after_an_unclean_election_it_cuts_what_was_committ
   EXPECT_EQ(at().high_watermark, Offset{2});
   image(kOther, 3);
   EXPECT_FALSE(truncate(2, 1)) << "in sync again, it keeps what is committed";
+}
+
+TEST_F(PartitionFollowerTest, it_does_not_blame_an_election_for_a_mirrors_truncation) {
+  image(kOther, 1);
+  ASSERT_TRUE(receive({batch_at(0, 1), batch_at(1, 1), batch_at(2, 1), batch_at(3, 1)}, 4));
+  const auto logs = [&](const PartitionConfig& config, int64_t cut, const std::string& cause) {
+    partition_->set_config(config);
+    image(kOther, epoch_.value() + 1, {kOther}, {}, {kSelf});
+    std::string lines;
+    Logger::redirect([&](std::string_view line) { lines += line; });
+    EXPECT_TRUE(truncate(1, cut));
+    Logger::redirect({});
+    EXPECT_NE(lines.find(cause + " removed committed records"), std::string::npos) << lines;
+    return lines;
+  };
+  PartitionConfig config;
+  logs(config, 3, "an unclean leader election");
+  config.mirror_role = metadata::MirrorRole::copy;
+  logs(config, 2, "an unclean leader election or a mirror's truncation");
+  config.cuts = std::make_shared<std::map<PartitionIndex, Offset>>(std::map{std::pair(PartitionIndex{0}, Offset{1})});
+  EXPECT_EQ(logs(config, 1, "a mirror's truncation").find("election"), std::string::npos);
 }
 
 TEST_F(PartitionFollowerTest, a_replica_that_comes_back_by_reassignment_gives_up_its_old_log) {
