@@ -7,17 +7,20 @@ namespace millrace::schemas {
 io::Completion<io::Done> FairTurns::acquire(const std::string& user) {
   io::Completion<io::Done> turn;
   User& own = users_[user];
+  own.serves_all = user.empty();
   own.used = std::max(own.used, least_used_);
   own.waiting.push_back(turn.callback(loop_));
   admit();
   return turn;
 }
 
-void FairTurns::release(Duration work, bool serves_all) {
+void FairTurns::release(Duration work) {
   constexpr Duration kLeastWork = std::chrono::microseconds(10), kLongTurn = std::chrono::milliseconds(20),
                      kPauseMax = std::chrono::milliseconds(50);
+  constexpr Duration kWaitMax = std::chrono::milliseconds(100);  // A stalled replica is not the user's fault.
   User& user = *std::exchange(holder_, nullptr);
-  user.used += std::max({work, serves_all ? work : clock_.now() - held_since_, kLeastWork});
+  const Duration held = user.serves_all ? work : std::min(clock_.now() - held_since_, work + kWaitMax);
+  user.used += std::max({work, held, kLeastWork});
   user.had_long_turn = work > kLongTurn;
   if (user.had_long_turn) short_turns_until_ = clock_.now() + std::min(work / 8, kPauseMax);
   admit();

@@ -15,13 +15,14 @@ class FairTurns {
  public:
   FairTurns(io::EventLoop& loop, const Clock& clock) : loop_(loop), clock_(clock) {}
 
-  io::Completion<io::Done> acquire(const std::string& user);
-  // `work`: the time for which the turn has kept the loop busy. A turn that serves all users pays only for that.
-  void release(Duration work, bool serves_all = false);
+  io::Completion<io::Done> acquire(const std::string& user);  // empty for the registry's own work, which serves all
+  // `work`: the time for which the turn has kept the loop busy. A user also pays for some of the time that it waited.
+  void release(Duration work);
 
  private:
   struct User {
     Duration used{};
+    bool serves_all = false;
     bool had_long_turn = false;
     std::deque<std::function<void(io::Done)>> waiting;
   };

@@ -21,6 +21,14 @@ struct FairTurnsTest : ::testing::Test {
     }
     co_return {};
   }
+  // A turn that only waits for the replicas.
+  io::Task<io::Done> commit(std::string user, Duration wait) {
+    co_await turns.acquire(user);
+    order += user.empty() ? "-" : user;
+    co_await io::after(*loop, wait);
+    turns.release({});
+    co_return {};
+  }
 
   io::sim::SimClock clock;
   io::sim::SimScheduler scheduler{clock, 1};
@@ -51,18 +59,19 @@ TEST_F(FairTurnsTest, users_get_the_same_time_and_save_none_up) {
 }
 
 TEST_F(FairTurnsTest, a_turn_for_all_users_does_not_pay_for_a_stalled_replica) {
-  const auto confirm = [&](Duration wait) -> io::Task<io::Done> {
-    co_await turns.acquire("");
-    order += "-";
-    co_await io::after(*loop, wait);
-    turns.release({}, true);
-    co_return {};
-  };
-  tasks.add(confirm(milliseconds(8000)));
+  tasks.add(commit("", milliseconds(8000)));
   for (int i = 0; i < 3; ++i) tasks.add(request("A", milliseconds(10)));
-  tasks.add(confirm(milliseconds(1)));
+  tasks.add(commit("", milliseconds(1)));
   scheduler.run_for(milliseconds(9000));
   EXPECT_EQ(order, "-A-AA");
+}
+
+TEST_F(FairTurnsTest, a_user_pays_for_commits_but_little_for_a_stalled_replica) {
+  tasks.add(commit("s", milliseconds(8000)));
+  for (int i = 0; i < 5; ++i) tasks.add(commit("A", milliseconds(40)));
+  tasks.add(commit("s", milliseconds(1)));
+  scheduler.run_for(milliseconds(9000));
+  EXPECT_EQ(order, "sAAAsAA");
 }
 
 }  // namespace

@@ -166,7 +166,7 @@ Task<Status> Leader::confirm(bool only_if_writable) {
     Task<Status> committing = commit(led, std::move(marker), kNoOffset);
     confirmed = co_await committing;
   }
-  turn_.release({}, true);
+  turn_.release({});
   co_return confirmed;
 }
 
