@@ -34,6 +34,13 @@ class BetweenMillraceClusters(scenarios.Copying):
     def setUpClass(cls) -> None:
         cls.source, cls.target = cls.shared(Millrace()), cls.shared(Millrace())
 
+    def test_a_list_that_selects_nothing_is_reported_until_its_topics_exist(self) -> None:
+        topics, mirror = (f"{self.name}-a", f"{self.name}-b"), Mirror(self.name, self.source, self.target)
+        self.addCleanup(mirror, "delete", "--force")
+        self.assertIn("selects none of the topics", str(mirror.create("--topics", ", ".join(topics))))
+        self.assertIn("selects none of the topics", str(mirror("promote", fails=True)["obstacles"]))
+        mirror.copies(*map(self.source.create, topics))
+
     def test_a_planned_switch_reverses_the_direction_and_a_second_one_returns(self) -> None:
         topic = self.source.create(self.name)
         self.source.write(topic, "first")

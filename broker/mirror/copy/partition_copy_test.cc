@@ -202,6 +202,18 @@ TEST_F(PartitionCopyTest, only_repeated_empty_answers_of_a_compacted_topic_move_
   EXPECT_EQ(offsets().log_end, Offset{5});
 }
 
+TEST_F(PartitionCopyTest, a_copy_that_lags_and_gets_nothing_for_a_minute_says_so) {
+  answer({batch_at(0, {"a"})}, 2);
+  for (int i = 0; i < 2; ++i) {
+    answer({}, 2);
+    EXPECT_EQ(report().problem, "");
+    machine_.clock.advance(std::chrono::seconds(31));
+  }
+  EXPECT_THAT(report().problem, HasSubstr("no records from offset 1 "));
+  answer({batch_at(1, {"b"})}, 2);
+  EXPECT_EQ(report().problem, "");
+}
+
 TEST_F(PartitionCopyTest, a_batch_above_the_reported_high_watermark_is_fetched_again) {
   answer({batch_at(0, {"a"})}, 0);
   EXPECT_EQ(report().problem, "");
