@@ -70,7 +70,8 @@ namespace millrace {
   X(feature_update_failed, "features were not changed")                                      \
   X(duplicate_voter, "already a voter of the metadata quorum")                               \
   X(voter_not_found, "not a voter of the metadata quorum")                                   \
-  X(outcome_unknown, "the outcome is unknown")
+  X(outcome_unknown, "the outcome is unknown")                                               \
+  X(not_cached, "not in the page cache")
 
 enum class Errc : uint16_t {
 #define MILLRACE_ERROR_NAME(name, words) name,
@@ -79,7 +80,9 @@ enum class Errc : uint16_t {
 };
 
 // Whether the error is a temporary shortage: nothing is broken, and the same call may succeed later.
-constexpr bool is_shortage(Errc code) { return code == Errc::disk_full || code == Errc::no_descriptors; }
+constexpr bool is_shortage(Errc code) {
+  return code == Errc::disk_full || code == Errc::no_descriptors || code == Errc::not_cached;
+}
 
 constexpr std::string_view to_string(Errc code) {
   switch (code) {

@@ -31,12 +31,20 @@ namespace millrace {
 // The only mutex type of the project. State at each mutex which other locks a thread may hold when it takes it.
 class CAPABILITY("mutex") Mutex {
  public:
-  void lock() ACQUIRE() { mutex_.lock(); }
-  void unlock() RELEASE() { mutex_.unlock(); }
-  bool try_lock() TRY_ACQUIRE(true) { return mutex_.try_lock(); }
+  void lock() ACQUIRE() {
+    mutex_.lock();
+    ++held;
+  }
+  void unlock() RELEASE() {
+    --held;
+    mutex_.unlock();
+  }
+  bool try_lock() TRY_ACQUIRE(true) { return mutex_.try_lock() && ++held != 0; }
+  static bool is_any_held() { return held != 0; }  // by this thread
 
  private:
   friend class Condition;
+  static inline thread_local int held = 0;
   std::mutex mutex_;
 };
 

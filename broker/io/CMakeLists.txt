@@ -1,4 +1,4 @@
 broker_library(io
-  SRCS file_system.cc short_tasks.cc thread_loop.cc timer_wheel.cc
+  SRCS disk_threads.cc file_system.cc short_tasks.cc thread_loop.cc timer_wheel.cc
   TESTS timer_wheel_test.cc
   DEPS base)

@@ -16,7 +16,8 @@
 namespace millrace::io {
 
 // An open file. Threads may read and write at positions concurrently, but must not write the same range at once. The
-// destructor closes it. Errors: io, disk_full (a write found no space; a part may have been written).
+// destructor closes it. Errors: io, disk_full (a write found no space; a part may have been written), not_cached (see
+// cached_reads.h).
 class File : public ByteSource {
  public:
   // Writes all `pieces` consecutively from `position`. After an error a prefix may have been written.

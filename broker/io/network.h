@@ -38,7 +38,8 @@ class Stream {
   // io otherwise.
   virtual Result<size_t> read_some(std::span<std::byte> into) = 0;
   // Sends from the front of `chain` (writev for memory, sendfile for file ranges) and removes the sent bytes. Returns
-  // their number, or would_block if it is zero. `chain` must not be empty.
+  // their number, or would_block if it is zero. `chain` must not be empty. After not_cached, it may have sent some
+  // bytes.
   virtual Result<size_t> write_some(OutputChain& chain) = 0;
   // Calls back once when the operation can proceed or has failed for good. At most one callback of each kind may be
   // pending.

@@ -12,6 +12,7 @@ protocol::ErrorCode to_error_code(Errc code) {
     case Errc::io:
     case Errc::disk_full:
     case Errc::no_descriptors:
+    case Errc::not_cached:
     case Errc::storage_offline:
     case Errc::permission_denied:
       return ErrorCode::kafka_storage_error;

@@ -11,6 +11,7 @@ broker_library(io/posix
     kernel_random.cc
     kernel_tls.cc
     mount_id.cc
+    page_cache.cc
     posix_file.cc
     posix_file_system.cc
     posix_loopback_ports.cc
@@ -24,6 +25,7 @@ broker_library(io/posix
     core_sharing_test.cc
     epoll_network_test.cc
     input_stream_test.cc
+    page_cache_test.cc
     posix_file_system_test.cc
     posix_process_test.cc
     short_tasks_test.cc

@@ -171,7 +171,8 @@ Result<size_t> EpollStream::write_memory(OutputChain& chain) {
 }
 
 Result<size_t> EpollStream::write_file(const SourceRange& range) {
-  release_short_tasks();  // The range may not be in the page cache.
+  release_short_tasks();
+  TRY(range.source->expect_cached(range.position, std::min(range.size, kFileBytesPerWrite)));
   const int source = range.source->native_fd();
   if (source < 0) return write_copied(range);
   auto position = static_cast<off_t>(range.position);

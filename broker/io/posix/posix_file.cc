@@ -3,12 +3,16 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <functional>
 #include <system_error>
 
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 #include <unistd.h>
+
+#include "broker/io/cached_reads.h"
+#include "broker/io/posix/page_cache.h"
 
 namespace millrace::io::posix {
 
@@ -38,26 +42,50 @@ Errc code_of(int number) {
 
 constexpr size_t kPiecesPerWriteMax = 64;
 
+// Waits until the page cache has the range.
+void load_range(const std::shared_ptr<SharedDescriptor>& file, ReplayCache* replays, uint64_t position, uint64_t size) {
+  constexpr uint64_t kStepBytes = 2 << 20, kPieceBytes = 128 << 10;
+  Bytes waste = Bytes::uninitialized(std::min(size, kPieceBytes));
+  for (uint64_t done = 0; done < size; done += kPieceBytes) {
+    if (replays != nullptr && done % kStepBytes == 0)
+      replays->begin_load(file, position + done, std::min(kStepBytes, size - done));
+    const size_t piece = std::min(kPieceBytes, size - done);
+    if (::pread(file->fd, waste.mutable_data(), piece, static_cast<off_t>(position + done)) <= 0) return;
+  }
+}
+
 class PosixFile final : public File {
  public:
-  PosixFile(int fd, std::string path) : fd_(fd), path_(std::move(path)) {}
-  ~PosixFile() override { ::close(fd_); }
-  PosixFile(const PosixFile&) = delete;
-  PosixFile& operator=(const PosixFile&) = delete;
+  PosixFile(int fd, std::string path, ReplayCache* replays)
+      : shared_(std::make_shared<SharedDescriptor>(fd)), fd_(fd), path_(std::move(path)), replays_(replays) {
+    if (replays_ != nullptr) (void)::posix_fadvise(fd_, 0, 0, POSIX_FADV_RANDOM);
+  }
 
   Result<size_t> read_at(uint64_t position, std::span<std::byte> into) const override {
+    bool waits = replays_ == nullptr && !must_not_wait();
     size_t done = 0;
     while (done < into.size()) {
-      const ssize_t got = ::pread(fd_, into.data() + done, into.size() - done, static_cast<off_t>(position + done));
+      const std::span<std::byte> rest = into.subspan(done);
+      const ssize_t got = waits ? ::pread(fd_, rest.data(), rest.size(), static_cast<off_t>(position + done))
+                                : shared_->read_cached(position + done, rest);
       if (got == 0) break;
-      if (got < 0) {
-        if (errno == EINTR) continue;
+      if (got > 0) {
+        done += static_cast<size_t>(got);
+      } else if (errno == EAGAIN && !waits) {
+        if (must_not_wait()) return miss(position, into.size());
+        replays_->begin_load(shared_, position, into.size());
+        waits = true;
+      } else if (errno != EINTR) {
         note_read_error();
         return system_error(errno, "read", path_);
       }
-      done += static_cast<size_t>(got);
     }
     return done;
+  }
+
+  Status expect_cached(uint64_t position, uint64_t size) const override {
+    if (!must_not_wait() || shared_->is_cached(position, size)) return ok();
+    return miss(position, size);
   }
 
   int native_fd() const override { return fd_; }
@@ -120,8 +148,15 @@ class PosixFile final : public File {
   }
 
  private:
-  const int fd_;
+  Error miss(uint64_t position, uint64_t size) const {
+    return ReadScope::note({.key = CacheMiss::key_of(path_, position, size),
+                            .load = std::bind_front(load_range, shared_, replays_, position, size)});
+  }
+
+  const std::shared_ptr<SharedDescriptor> shared_;
+  const int fd_;  // of shared_
   const std::string path_;
+  ReplayCache* const replays_;
 };
 
 }  // namespace
@@ -135,8 +170,8 @@ Error system_error(int number, std::string_view action, std::string_view path) {
   return {code_of(number), std::move(context)};
 }
 
-std::unique_ptr<File> make_posix_file(int fd, std::string path) {
-  return std::make_unique<PosixFile>(fd, std::move(path));
+std::unique_ptr<File> make_posix_file(int fd, std::string path, ReplayCache* replays) {
+  return std::make_unique<PosixFile>(fd, std::move(path), replays);
 }
 
 }  // namespace millrace::io::posix

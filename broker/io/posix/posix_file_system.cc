@@ -6,11 +6,14 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <linux/openat2.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
+#include "broker/io/cached_reads.h"
 #include "broker/io/posix/mount_id.h"
 #include "broker/io/posix/posix_file.h"
 
@@ -43,6 +46,15 @@ Result<int> open_fd(const std::string& path, int flags) {
   }
 }
 
+// Whether the kernel knows the file, or its absence, without reading directories and inodes. Before Linux 5.12, it
+// cannot tell.
+bool is_name_cached(const std::string& path) {
+  const open_how how{.flags = O_PATH | O_CLOEXEC, .mode = 0, .resolve = RESOLVE_CACHED};
+  const long fd = ::syscall(SYS_openat2, AT_FDCWD, path.c_str(), &how, sizeof how);
+  if (fd >= 0) ::close(static_cast<int>(fd));
+  return fd >= 0 || errno != EAGAIN;
+}
+
 bool is_directory(const std::string& path) {
   struct stat facts;
   return ::stat(path.c_str(), &facts) == 0 && S_ISDIR(facts.st_mode);
@@ -62,8 +74,11 @@ class PosixFileLock final : public FileLock {
 }  // namespace
 
 Result<std::unique_ptr<File>> PosixFileSystem::open(const std::string& path, OpenMode mode) {
-  TRY_ASSIGN(const int fd, open_fd(path, flags_of(mode)));
-  return make_posix_file(fd, path);
+  const int flags = flags_of(mode);
+  if (must_not_wait() && (flags & O_CREAT) == 0 && !is_name_cached(path))
+    return ReadScope::note({.key = CacheMiss::key_of(path, 0, 0), .load = [path] { (void)is_directory(path); }});
+  TRY_ASSIGN(const int fd, open_fd(path, flags));
+  return make_posix_file(fd, path, replays_);
 }
 
 Result<std::vector<DirectoryEntry>> PosixFileSystem::list(const std::string& directory) {

@@ -4,10 +4,15 @@
 
 namespace millrace::io::posix {
 
-// The real file system. Thread-safe, no state. Opens files close-on-exec. Creates files with mode 0640 and directories
+class ReplayCache;
+
+// The real file system. Thread-safe. Opens files close-on-exec. Creates files with mode 0640 and directories
 // with 0750, less the umask.
 class PosixFileSystem final : public FileSystem {
  public:
+  PosixFileSystem() = default;
+  explicit PosixFileSystem(ReplayCache& replays) : replays_(&replays) {}  // It outlives the files.
+
   Result<std::unique_ptr<File>> open(const std::string& path, OpenMode mode) override;
   Result<std::vector<DirectoryEntry>> list(const std::string& directory) override;
   Result<bool> exists(const std::string& path) override;
@@ -19,6 +24,9 @@ class PosixFileSystem final : public FileSystem {
   Result<std::unique_ptr<FileLock>> lock(const std::string& path) override;
   Result<DiskSpace> disk_space(const std::string& path) override;
   std::string mount_id(const std::string& directory) override;
+
+ private:
+  ReplayCache* replays_ = nullptr;
 };
 
 }  // namespace millrace::io::posix

@@ -54,7 +54,8 @@ double cpu_seconds() { return cpu_seconds_in(own_usage()); }
 ProcessUsage process_usage() {
   const rusage usage = own_usage();
   ProcessUsage result{.cpu_seconds = cpu_seconds_in(usage),
-                      .peak_resident_bytes = static_cast<uint64_t>(usage.ru_maxrss) * 1024};
+                      .peak_resident_bytes = static_cast<uint64_t>(usage.ru_maxrss) * 1024,
+                      .disk_read_bytes = static_cast<uint64_t>(usage.ru_inblock) * 512};
   uint64_t pages = 0, resident_pages = 0;
   if (std::ifstream("/proc/self/statm") >> pages >> resident_pages) {
     result.resident_bytes = resident_pages * static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));
@@ -73,6 +74,23 @@ double usable_cpus() {
   const double cpus = is_known ? std::max(1, CPU_COUNT(&set)) : std::max(1u, std::thread::hardware_concurrency());
   const std::optional<CpuLimit> limit = cpu_limit();
   return limit ? std::min(cpus, limit->quota / limit->period) : cpus;
+}
+
+uint64_t usable_memory_bytes() {
+  auto bytes = static_cast<uint64_t>(::sysconf(_SC_PHYS_PAGES)) * static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));
+  std::ifstream groups("/proc/self/cgroup");
+  // The lines are 0::PATH for cgroup v2, and NUMBER:memory:PATH for v1. A container sees only the end of the path.
+  for (std::string line; std::getline(groups, line);) {
+    const bool is_v2 = line.starts_with("0::");
+    if (!is_v2 && !line.contains(":memory:")) continue;
+    for (std::string path = line.substr(line.find(':', line.find(':') + 1) + 1);; path.resize(path.rfind('/'))) {
+      std::ifstream file(is_v2 ? "/sys/fs/cgroup" + path + "/memory.max"
+                               : "/sys/fs/cgroup/memory" + path + "/memory.limit_in_bytes");
+      if (uint64_t limit = 0; file >> limit) bytes = std::min(bytes, limit);
+      if (!path.contains('/')) break;
+    }
+  }
+  return bytes;
 }
 
 double throttled_seconds() {

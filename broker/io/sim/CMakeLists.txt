@@ -6,6 +6,7 @@ broker_library(io/sim
     sim_network.cc
     sim_process.cc
   TESTS
+    cached_reads_test.cc
     sim_file_system_test.cc
     sim_network_test.cc
   DEPS io)

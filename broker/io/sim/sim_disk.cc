@@ -9,6 +9,7 @@ namespace millrace::io::sim {
 namespace {
 
 constexpr size_t kPageBytes = 4096;
+constexpr uint64_t kCachedPageBytes = 512;  // so that small logs have many
 
 bool is_inside(std::string_view path, std::string_view directory) {
   return path.size() > directory.size() && path.starts_with(directory) && path[directory.size()] == '/';
@@ -37,6 +38,24 @@ void SimInode::write(uint64_t position, BytesView bytes) {
   if (bytes.empty()) return;
   pending_.push_back({false, position, {bytes.begin(), bytes.end()}});
   apply(content_, pending_.back(), bytes.size());
+  cache(position, bytes.size());
+}
+
+void SimInode::evict() {
+  for (uint64_t page = 0; page * kCachedPageBytes < content_.size(); ++page) evicted_.insert(evicted_.end(), page);
+  for (const Change& change : pending_) cache(change.position, change.bytes.size());
+}
+
+bool SimInode::is_cached(uint64_t position, uint64_t size) const {
+  const auto next = evicted_.lower_bound(position / kCachedPageBytes);
+  const uint64_t end = std::min<uint64_t>(position + size, content_.size());
+  return position >= end || next == evicted_.end() || *next * kCachedPageBytes >= end;
+}
+
+void SimInode::cache(uint64_t position, uint64_t size) {
+  if (size == 0) return;
+  evicted_.erase(evicted_.lower_bound(position / kCachedPageBytes),
+                 evicted_.upper_bound((position + size - 1) / kCachedPageBytes));
 }
 
 void SimInode::truncate(uint64_t size) {

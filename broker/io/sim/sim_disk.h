@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -30,6 +31,11 @@ class SimInode {
   bool is_durable() const { return content_ == durable_; }
   void flip_bit(uint64_t bit);
 
+  // The page cache has the whole file until evict() drops the pages that have no unflushed writes.
+  void evict();
+  bool is_cached(uint64_t position, uint64_t size) const;
+  void cache(uint64_t position, uint64_t size);
+
   // Returns the file after a power loss. All flushed data survive. Of the rest survives nothing, a prefix whose last
   // write is torn at some byte, or any subset of pages.
   std::shared_ptr<SimInode> after_power_loss(SimRandom& random) const;
@@ -45,6 +51,7 @@ class SimInode {
   std::vector<std::byte> content_;
   std::vector<std::byte> durable_;
   std::vector<Change> pending_;  // changes from durable_ to content_
+  std::set<uint64_t> evicted_;   // numbers of pages
 };
 
 // The file names of a simulated disk: the current ones, and those that would survive a power loss. A null inode is a

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "broker/io/cached_reads.h"
+
 namespace millrace::io::sim {
 
 namespace {
@@ -23,7 +25,16 @@ class SimFile final : public File {
   SimFile(const SimFile&) = delete;
   SimFile& operator=(const SimFile&) = delete;
 
+  Status expect_cached(uint64_t position, uint64_t size) const override {
+    if (!must_not_wait() || is_cached(position, size)) return ok();
+    return ReadScope::note(
+        {.key = CacheMiss::key_of(path_, position, size),
+         .load = [&fs = fs_, inode = inode_, position, size, path = path_] { fs.load(*inode, position, size, path); }});
+  }
+
   Result<size_t> read_at(uint64_t position, std::span<std::byte> into) const override {
+    TRY(expect_cached(position, into.size()));
+    if (!is_cached(position, into.size())) fs_.load(*inode_, position, into.size(), path_);
     MutexLock lock(fs_.mutex_);
     if (incarnation_ != fs_.incarnation_) return dead(path_);
     const auto bad = fs_.bad_sectors_.find(inode_);
@@ -99,6 +110,10 @@ class SimFile final : public File {
   }
 
  private:
+  bool is_cached(uint64_t position, uint64_t size) const {
+    MutexLock lock(fs_.mutex_);
+    return inode_->is_cached(position, size);
+  }
   Status may_change() const REQUIRES(fs_.mutex_) {
     if (incarnation_ != fs_.incarnation_) return dead(path_);
     if (!writable_) return Error{Errc::io, path_ + " is open for reading only"};
@@ -398,6 +413,19 @@ bool SimFileSystem::is_durable(const std::string& path) const {
   MutexLock lock(mutex_);
   const auto inode = find(normalize_path(path));
   return inode && (*inode)->is_durable();
+}
+
+void SimFileSystem::evict(const std::function<bool(const std::string&)>& is_chosen) {
+  MutexLock lock(mutex_);
+  for (const auto& [path, inode] : names_.now()) {
+    if (inode != nullptr && (!is_chosen || is_chosen(path))) inode->evict();
+  }
+}
+
+void SimFileSystem::load(SimInode& inode, uint64_t position, uint64_t size, const std::string& path) {
+  if (waits_) waits_(path);
+  MutexLock lock(mutex_);
+  inode.cache(position, size);
 }
 
 void SimFileSystem::flip_bit(const std::string& path, uint64_t bit) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <limits>
 #include <map>
 #include <memory>
@@ -73,6 +74,11 @@ class SimFileSystem final : public FileSystem {
   bool is_durable(const std::string& path) const;  // the disk has all of the file's content
   void flip_bit(const std::string& path, uint64_t bit);
 
+  // Drops the flushed data of the chosen files, or of all, from the page cache; see io/cached_reads.h.
+  void evict(const std::function<bool(const std::string& path)>& is_chosen = {});
+  // Calls `waits` before each read or load that waits for the disk, on its thread. Set it before other threads read.
+  void on_disk_read(std::function<void(const std::string& path)> waits) { waits_ = std::move(waits); }
+
   std::vector<std::string> files() const;  // all paths, sorted
   size_t open_handles() const;             // number of open files
 
@@ -88,6 +94,9 @@ class SimFileSystem final : public FileSystem {
   Result<std::shared_ptr<SimInode>> find(const std::string& path) const REQUIRES(mutex_);
   Status write(SimInode& inode, uint64_t position, BytesView bytes, const std::string& path) REQUIRES(mutex_);
 
+  void load(SimInode& inode, uint64_t position, uint64_t size, const std::string& path) EXCLUDES(mutex_);
+
+  std::function<void(const std::string&)> waits_;
   mutable Mutex mutex_;  // a leaf lock: no other lock is taken under it
   SimRandom random_ GUARDED_BY(mutex_);
   SimNames names_ GUARDED_BY(mutex_);

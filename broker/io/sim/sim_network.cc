@@ -69,6 +69,13 @@ class SimStream final : public Stream {
     if (closed_ || out.reset || ends_.in->reset) return Error{Errc::connection_closed, peer_.to_string()};
     if (out.held() >= options_.window_bytes) return Errc::would_block;
     const size_t count = some_of(std::min(chain.size(), options_.window_bytes - out.held()));
+    size_t left = count;
+    for (const OutputChain::Piece& piece : chain.pieces()) {
+      const size_t part = std::min(left, OutputChain::piece_size(piece));
+      if (const auto* range = std::get_if<SourceRange>(&piece))
+        TRY(range->source->expect_cached(range->position, part));
+      left -= part;
+    }
     std::vector<std::byte> bytes = take(chain, count);
     send(std::move(bytes), false);
     return count;
