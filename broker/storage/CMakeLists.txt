@@ -18,7 +18,8 @@ broker_library(storage
     batch/client_batch_vectors_test.cc batch/recompression_test.cc
     compaction/log_cleaner_crash_test.cc compaction/log_cleaner_test.cc compaction/offset_map_test.cc
     compaction/tombstones_test.cc
-    disk/bad_blocks_test.cc disk/disk_probe_test.cc disk/disk_reserve_test.cc disk/log_dir_test.cc
+    disk/bad_blocks_test.cc disk/disk_probe_test.cc disk/disk_reserve_test.cc disk/file_cache_test.cc
+    disk/log_dir_test.cc
     log/flusher_test.cc log/log_append_test.cc log/log_backlog_test.cc log/log_close_test.cc log/log_compression_test.cc
     log/log_fuzz_test.cc log/log_read_compacted_test.cc log/log_read_test.cc log/log_recovery_test.cc
     log/log_retention_test.cc log/log_shortage_test.cc log/log_time_test.cc log/log_transactions_test.cc

@@ -10,11 +10,12 @@ namespace millrace::storage {
 inline constexpr ConfigKey kOpenFilesMax{
     .name = "millrace.log.open.files.max",
     .type = ConfigType::int32,
-    .fallback = "1000",
-    .min = 16,
+    .fallback = "0",
+    .min = 0,
     .doc =
         "Maximum number of segment and index files that the broker keeps open. The broker closes the least recently "
-        "used file when it needs another one."};
+        "used file when it needs another one. 0 means an eighth of the process's limit of open files, but between "
+        "1,000 and 65,536. The broker uses at least 16."};
 inline constexpr ConfigKey kProducerIdExpirationMs{
     .name = "producer.id.expiration.ms",
     .type = ConfigType::int64,

@@ -6,11 +6,12 @@ from collections.abc import Callable, Iterator
 
 from tests.support import harness
 from tests.bench import plain_file
-from tests.support.messages import Connection
-from tests.bench.programs import is_wanted, resident_mib
+from tests.support.messages import Connection, produce_frame
+from tests.bench.programs import is_wanted, requests, resident_mib
 from tests.support.batches import batch
 
 COUNTS = (100, 2000, 20_000)
+BUSY_COUNTS, BUSY_CONNECTIONS, BUSY_SECONDS = (100, 6000), 64, 4
 OF_A_TOPIC_MAX = 100
 FILES_AT_STOP = 3  # that the broker creates for each new partition
 WAIT_SECONDS_MAX = 300
@@ -66,7 +67,24 @@ def one_round(count: int) -> dict[str, float]:
         return figures | {"idle stop s": seconds_of(lambda: stop(broker))}
 
 
+def busy(count: int) -> dict[str, float]:
+    """64 connections write single records to all partitions in turn. Returns the rate and the latency."""
+    broker = harness.Broker().start()
+    try:
+        fill(broker, count)
+        record = batch([b"x" * 100], int(time.time() * 1000))
+        frames = [produce_frame(f"t{number // OF_A_TOPIC_MAX}", record, partition=number % OF_A_TOPIC_MAX) for number in range(count)]
+        requests("repeat", broker.bootstrap, 1, BUSY_CONNECTIONS, frames)
+        done = requests("repeat", broker.bootstrap, BUSY_SECONDS, BUSY_CONNECTIONS, frames)
+        return {f"{count:,} busy partitions: requests/s": done["per_s"], f"{count:,} busy partitions: p99.9 us": done["p99.9_us"]}
+    finally:
+        broker.remove()
+
+
 def measured(names: list[str], rounds: int, wanted: str) -> Iterator[dict[str, float]]:
+    for count in BUSY_COUNTS * rounds if "partitions" in names else ():
+        if is_wanted(f"{count:,} busy partitions", wanted):
+            yield busy(count)
     for count in COUNTS * rounds if "partitions" in names else ():
         if is_wanted(f"{count:,} partitions", wanted):
             figures = one_round(count) | {"plain files of a stop s": plain_file.creation_seconds(count, FILES_AT_STOP)}

@@ -17,6 +17,10 @@ constexpr uint64_t kForConnections = 3'000;  // includes the process's other fil
 // Each replication thread has two connections to each other broker, so the reserve grows with the limit.
 uint64_t for_the_rest(uint64_t limit) { return std::clamp<uint64_t>(limit / 8, 150, 8'192); }
 
+uint64_t files_for(uint64_t limit, uint64_t configured) {
+  return configured == 0 ? std::clamp<uint64_t>(limit / 8, 1'000, 65'536) : std::max<uint64_t>(configured, 16);
+}
+
 }  // namespace
 
 Result<OpenFilesLimit> raise_open_files_limit() {
@@ -32,7 +36,7 @@ Result<OpenFilesLimit> raise_open_files_limit() {
 
 OpenFilesShares share_open_files(uint64_t limit, uint64_t files_wanted) {
   const uint64_t shared = limit - std::min(for_the_rest(limit), limit / 2);
-  const uint64_t files = std::min(files_wanted, shared / 2);
+  const uint64_t files = std::min(files_for(limit, files_wanted), shared / 2);
   return {.files = static_cast<size_t>(files),
           .connections = static_cast<int32_t>(std::min<uint64_t>(shared - files, INT32_MAX))};
 }
@@ -46,6 +50,7 @@ OpenFilesShares share_open_files(uint64_t files_wanted) {
 void raise_and_log_open_files_limit(uint64_t files) {
   const Result<OpenFilesLimit> limit = raise_open_files_limit();
   if (!limit) return kLog.warn("could not raise the limit of open files", {{"error", limit.error().to_string()}});
+  files = files_for(limit->now, files);
   if (limit->hard >= files + kForConnections) {
     return kLog.info("open files", {{"limit", limit->now}, {"was", limit->before}});
   }

@@ -19,7 +19,7 @@ struct OpenFilesLimit {
 Result<OpenFilesLimit> raise_open_files_limit();
 
 // Divides the limit between client connections and log files, so that idle clients leave enough descriptors for files.
-// Reserves some for the rest of the process.
+// Reserves some for the rest of the process. `files_wanted` is millrace.log.open.files.max.
 struct OpenFilesShares {
   size_t files = 0;
   int32_t connections = 0;

@@ -28,6 +28,12 @@ TEST(OpenFiles, connections_leave_enough_for_eight_replication_threads_and_twent
   EXPECT_GT(4'096 - shares.files - static_cast<size_t>(shares.connections), 150u + 2 * 8 * 20);
 }
 
+TEST(OpenFiles, by_default_the_files_follow_the_limit) {
+  EXPECT_EQ(share_open_files(4'096, 0).files, 1'000u);
+  EXPECT_EQ(share_open_files(65'536, 0).files, 8'192u);
+  EXPECT_EQ(share_open_files(UINT64_MAX, 0).files, 65'536u);
+}
+
 TEST(OpenFiles, connections_leave_enough_for_files) {
   for (const uint64_t limit : {64ul, 160ul, 400ul, 1'024ul, 4'096ul, 1'048'576ul}) {
     const OpenFilesShares shares = share_open_files(limit, 1'000);
