@@ -94,8 +94,8 @@ Task<Status> Agent::prepare(Work& work) {
   const int64_t interval_ms = context_.intervals_ms(1);
   size_t file_budget = kFileBudget, count = 0;
   for (const auto& each : partitions) {
-    if (const Status added = add_plan(work, each.first, each.second, interval_ms, file_budget); !added)
-      note(work, each.first, message_of(added.error()));
+    const Status added = co_await add_plan(work, each.first, each.second, interval_ms, file_budget);
+    if (!added) note(work, each.first, message_of(added.error()));
     if (++count % kPartitionsPerTurn == 0) co_await context_.sleep(Duration::zero());
   }
   find_gates(work);
@@ -103,10 +103,10 @@ Task<Status> Agent::prepare(Work& work) {
   co_return ok();
 }
 
-Status Agent::add_plan(Work& work, const PartitionId& id, const RoundRequest::Partition& asked, int64_t interval_ms,
-                       size_t& file_budget) {
+Task<Status> Agent::add_plan(Work& work, const PartitionId& id, const RoundRequest::Partition& asked,
+                             int64_t interval_ms, size_t& file_budget) {
   PartitionPlan plan{id, context_.partitions->find(id.tier, id.partition), asked.epoch, asked.backup, asked.backup};
-  if (plan.partition == nullptr) return Error{Errc::not_found, "its log is not open"};
+  if (plan.partition == nullptr) co_return Error{Errc::not_found, "its log is not open"};
   if (rewrite_ == nullptr || rewrite_->plan.id != id) {
     plan.next.rewriting_since = 0;
     plan.partition->backup().set_archived(plan.epoch, plan.before.archived.end);
@@ -114,7 +114,12 @@ Status Agent::add_plan(Work& work, const PartitionId& id, const RoundRequest::Pa
     plan.next = rewrite_->plan.next;
     erasure_.note_checked(id, rewrite_->since);
   }
-  TRY(plan.prepare(context_, work.request.time, interval_ms, 2 + file_budget / 2));
+  const auto prepare = [&]() -> Result<PartitionPlan> {
+    PartitionPlan prepared = plan;
+    TRY(prepared.prepare(context_, work.request.time, interval_ms, 2 + file_budget / 2));
+    return prepared;
+  };
+  CO_TRY_ASSIGN(plan, co_await context_.when_cached(prepare));
   plan.load_small_ranges(work.memory_budget);
   const size_t further_files = std::max<size_t>(plan.ranges.size(), 2) - 2;
   ENSURE(further_files <= file_budget);
@@ -122,7 +127,7 @@ Status Agent::add_plan(Work& work, const PartitionId& id, const RoundRequest::Pa
   if (plan.end() < plan.high_watermark) note(work, id, "its older records are still being uploaded");
   work.response.has_work |= !plan.ranges.empty() || plan.next != plan.before;
   work.plans.push_back(std::move(plan));
-  return ok();
+  co_return ok();
 }
 
 void Agent::find_gates(Work& work) {
@@ -162,7 +167,8 @@ void Agent::cut(Work& work, bool of_offsets, const RoundRequest& request) {
   for (PartitionPlan& plan : work.plans) {
     if (plan.partition->is_internal() != of_offsets) continue;
     if (!request.partitions.empty() && !request.partitions.contains(plan.id)) continue;
-    if (const Status extended = plan.extend(); !extended) note(work, plan.id, message_of(extended.error()));
+    const Status extended = io::if_cached([&] { return plan.extend(); });
+    if (!extended) note(work, plan.id, message_of(extended.error()));
     plan.load_small_ranges(work.memory_budget);
   }
 }
@@ -194,7 +200,7 @@ Task<Done> Agent::upload(Work& work) {
     if (plan.next.packed.end < plan.high_watermark) note(work, plan.id, "its older records are still being uploaded");
     plan.next.has_caught_up |= plan.next.packed.end >= plan.high_watermark;
   }
-  plan_rewrite(work);
+  co_await plan_rewrite(work);
   for (const PartitionPlan& plan : work.plans) {
     // A consistent point has all records that were committed at the cut.
     ENSURE(plan.next.packed.end >= plan.high_watermark || !work.response.inconsistency.empty());
@@ -210,28 +216,31 @@ Task<Done> Agent::upload(Work& work) {
   co_return {};
 }
 
-void Agent::plan_rewrite(Work& work) {
-  if (rewrite_ != nullptr) return;
-  if (PartitionPlan* const stale = erasure_.find_stale(work.plans, work.request.time)) {
-    begin_rewrite(work, *stale, false);
+Task<Done> Agent::plan_rewrite(Work& work) {
+  if (rewrite_ != nullptr) co_return {};
+  if (PartitionPlan* const stale = co_await erasure_.find_stale(work.plans, work.request.time)) {
+    co_await begin_rewrite(work, *stale, false);
     if (rewrite_ == nullptr) erasure_.note_checked(stale->id, work.request.time);  // it must not block the others
   }
   for (PartitionPlan& plan : work.plans) {
-    if (rewrite_ == nullptr && plan.is_worth_rewriting(context_.object_bytes)) begin_rewrite(work, plan, true);
+    if (rewrite_ == nullptr && plan.is_worth_rewriting(context_.object_bytes)) co_await begin_rewrite(work, plan, true);
   }
+  co_return {};
 }
 
-void Agent::begin_rewrite(const Work& work, PartitionPlan& plan, bool must_save) {
-  ENSURE(rewrite_ == nullptr);
+Task<Done> Agent::begin_rewrite(const Work& work, PartitionPlan& plan, bool must_save) {
   PartitionPlan whole{plan.id, plan.partition, plan.epoch, {}, {.start = plan.next.start, .has_caught_up = true}};
   whole.next.drop_archive();
   whole.next.drop_packs();
-  if (!whole.capture(kRewrittenSegmentsMax) || whole.end() < whole.high_watermark) return;
+  const Status captured = co_await context_.when_cached([&] { return whole.capture(kRewrittenSegmentsMax); });
+  // Another round may have begun meanwhile.
+  if (!captured || whole.end() < whole.high_watermark || rewrite_ != nullptr || work_.get() != &work) co_return {};
   if (must_save && whole.bytes() * 2 > plan.next.archived_bytes && whole.ranges.size() * 2 > plan.next.archived_objects)
-    return;
+    co_return {};
   plan.next.rewriting_since = work.request.time;
   rewrite_ = std::make_unique<Rewrite>(Rewrite{.plan = std::move(whole), .since = work.request.time});
   rewrite_->writing.emplace(write_archive(*rewrite_, work.request.backup));
+  co_return {};
 }
 
 Task<Done> Agent::write_archive(Rewrite& rewrite, Uuid backup) {

@@ -46,8 +46,8 @@ class Agent {
   // Reads the key from time to time, so that nothing is uploaded to another bucket than the controller's.
   Task<Status> check_bucket(std::string probe_key);
   // Plans one partition. A rewrite that has finished takes the place of its archive.
-  Status add_plan(Work& work, const PartitionId& id, const RoundRequest::Partition& asked, int64_t interval_ms,
-                  size_t& file_budget);
+  Task<Status> add_plan(Work& work, const PartitionId& id, const RoundRequest::Partition& asked, int64_t interval_ms,
+                        size_t& file_budget);
   // Keeps the gates of the transaction coordinators that the controller expects on this broker.
   void find_gates(Work& work);
   // Closes the gates, and waits until no commit marker is under way. They open again after kHoldMax at the latest.
@@ -58,10 +58,10 @@ class Agent {
   // Waits for all puts, and sets `uploaded`. If that is a success, the bucket has all that the response names.
   Task<Done> upload(Work& work);
   // Begins at most one rewrite, preferably of an archive that has deleted keys.
-  void plan_rewrite(Work& work);
+  Task<Done> plan_rewrite(Work& work);
   // With `must_save`, it begins only if that halves the bytes or the objects. It sets `rewriting_since` in the plan,
   // which keeps the pruner from deleting the new objects.
-  void begin_rewrite(const Work& work, PartitionPlan& plan, bool must_save);
+  Task<Done> begin_rewrite(const Work& work, PartitionPlan& plan, bool must_save);
   // Uploads the whole log, and sets `outcome`. No point names the objects before add_plan() has adopted them.
   Task<Done> write_archive(Rewrite& rewrite, Uuid backup);
   // Makes the point inconsistent. The first reason stays.

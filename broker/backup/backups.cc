@@ -54,7 +54,7 @@ struct Backups::State {
       const metadata::ImagePointer image = context.images->load();
       DownloadProgress progress;
       if (const metadata::Restore* const restore = find_restore(*image, id))
-        progress.done = find_overdue(context, *restore);
+        progress.done = co_await find_overdue(context, *restore);
       co_return encode_value(progress);
     }
     CO_TRY_ASSIGN(RoundRequest request, decode_value<RoundRequest>(body.view()));

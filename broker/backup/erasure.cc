@@ -41,7 +41,7 @@ int64_t Erasure::period_ms(const Uuid& topic) const {
   return std::min(lag_ms / kPeriodsPerLag + 1, context_.setting(metadata::kBackupRetentionMs));
 }
 
-PartitionPlan* Erasure::find_stale(std::vector<PartitionPlan>& plans, Timestamp time) {
+Task<PartitionPlan*> Erasure::find_stale(std::vector<PartitionPlan>& plans, Timestamp time) {
   std::map<PartitionId, Timestamp> before = std::exchange(checked_at_, {});
   std::map<Uuid, int64_t> periods;
   std::multimap<Timestamp, PartitionPlan*> due;
@@ -57,11 +57,11 @@ PartitionPlan* Erasure::find_stale(std::vector<PartitionPlan>& plans, Timestamp 
   for (const auto& each : due) {
     PartitionPlan& plan = *each.second;
     if (plan.next.packed.end < plan.high_watermark) continue;
-    const Result<bool> is_stale = differs_from_log(plan);
-    if (is_stale && *is_stale) return &plan;
+    const Result<bool> is_stale = co_await context_.when_cached([&] { return differs_from_log(plan); });
+    if (is_stale && *is_stale) co_return &plan;
     if (is_stale) checked_at_[plan.id] = time;
   }
-  return nullptr;
+  co_return nullptr;
 }
 
 }  // namespace millrace::backup

@@ -21,7 +21,7 @@ class Erasure {
   explicit Erasure(const Context& context) : context_(context) {}
 
   // Call it with all plans of a round after their upload. Returns the one that has waited longest, or null.
-  PartitionPlan* find_stale(std::vector<PartitionPlan>& plans, Timestamp time);
+  Task<PartitionPlan*> find_stale(std::vector<PartitionPlan>& plans, Timestamp time);
   void note_checked(const PartitionId& id, Timestamp time) { checked_at_[id] = time; }
 
  private:

@@ -18,7 +18,8 @@ bool has_new_records_before(replication::Partition& partition, LeaderEpoch first
 
 }  // namespace
 
-std::vector<metadata::DownloadedPartition> find_overdue(const Context& context, const metadata::Restore& restore) {
+Task<std::vector<metadata::DownloadedPartition>> find_overdue(const Context& context,
+                                                              const metadata::Restore& restore) {
   const metadata::ImagePointer image = context.images->load();
   const Timestamp now_ms = context.clock->earliest_ms();
   std::vector<metadata::DownloadedPartition> overdue;
@@ -29,14 +30,15 @@ std::vector<metadata::DownloadedPartition> find_overdue(const Context& context, 
     if (retention_ms < 0 || now_ms - restore.started_ms < retention_ms) continue;
     for (PartitionIndex index{0}; image->find_partition(name, index) != nullptr; index = index.next()) {
       const std::shared_ptr<replication::Partition> partition = context.partitions->find(topic->id, index);
-      if (partition == nullptr ||
-          !has_new_records_before(*partition, first_epoch_of(*topic), now_ms - retention_ms, context.object_bytes))
-        continue;
+      const auto is_overdue = [&, first_epoch = first_epoch_of(*topic)] {
+        return has_new_records_before(*partition, first_epoch, now_ms - retention_ms, context.object_bytes);
+      };
+      if (partition == nullptr || !co_await context.when_cached(is_overdue)) continue;
       overdue.push_back({topic->id, index, partition->leader_epoch(), context.broker_epoch()});
       break;
     }
   }
-  return overdue;
+  co_return overdue;
 }
 
 Task<Done> end_overdue_holds(const Context& context, Uuid restore) {

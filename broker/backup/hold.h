@@ -7,7 +7,7 @@
 namespace millrace::backup {
 
 // Returns one such partition of each topic, among those that this broker leads.
-std::vector<metadata::DownloadedPartition> find_overdue(const Context& context, const metadata::Restore& restore);
+Task<std::vector<metadata::DownloadedPartition>> find_overdue(const Context& context, const metadata::Restore& restore);
 
 // On the controller's broker: asks the leaders, and ends these holds. The next call makes up for any failure.
 Task<Done> end_overdue_holds(const Context& context, Uuid restore);

@@ -116,8 +116,8 @@ void PartitionPlan::load_small_ranges(size_t& memory_budget) {
   constexpr size_t kLoadedBytesMax = 32 << 10;
   for (storage::SealedRange& range : ranges) {
     if (range.file.source->native_fd() < 0 || range.file.size > std::min(kLoadedBytesMax, memory_budget)) continue;
-    const Result<Bytes> bytes = storage::load({.data = range.file});
-    if (!bytes) continue;  // the upload reports it
+    const Result<Bytes> bytes = io::if_cached([&] { return storage::load({.data = range.file}); });
+    if (!bytes) continue;  // the upload waits for the disk, or reports the error
     range.file = {std::make_shared<MemorySource>(*bytes), 0, bytes->size()};
     ENSURE(bytes->size() <= memory_budget);
     memory_budget -= bytes->size();

@@ -43,7 +43,8 @@ Task<Status> Writer::pack(PartitionPlan& plan, TimePoint deadline) {
   const size_t pack_bytes = context_.object_bytes / 2;
   for (storage::SealedRange& range : plan.ranges) {
     while (range.base < range.end && stored_) {
-      CO_TRY_ASSIGN(const Bytes batches, tiering::take_batches(range, pack_bytes / 4));
+      const auto take = [&] { return tiering::take_batches(range, pack_bytes / 4); };
+      CO_TRY_ASSIGN(const Bytes batches, co_await context_.when_cached(take));
       if (batches.size() > objects::kObjectBytesMax - pack_bytes)
         co_return Error{Errc::message_too_large, "a record batch is too large"};
       if (batches_.size() + batches.size() > pack_bytes) co_await close_pack();
@@ -68,7 +69,8 @@ Task<Status> Writer::archive(PartitionPlan& plan, TimePoint deadline) {
       if (!stored_ || (context_.clock->now() > deadline && next.archived.end >= end_min)) co_return ok();
       const tiering::ObjectName name{
           .id = {time_, context_.random->next()}, .base = next.archived.end, .previous = next.last_object};
-      CO_TRY_ASSIGN(tiering::PackedObject object, tiering::pack_object(range, name, context_.object_bytes, time_));
+      CO_TRY_ASSIGN(tiering::PackedObject object,
+                    co_await tiering::pack_object(context_, range, name, context_.object_bytes, time_));
       put(key_of(plan.id, object.entry), std::move(object.content));
       next.packed = next.archived =
           range.base == plan.mark.end ? plan.mark : storage::LogMark{range.base, object.entry.last_epoch};

@@ -45,7 +45,7 @@ void PartitionMeter::measure(TimePoint now, std::span<const Replica> replicas, R
     uploaded += replica.uploaded_bytes;
     if (const History* const old = history_of(replica)) {
       writes += replica.traffic.writes - old->counters.writes;
-      reads += replica.traffic.reads - old->counters.reads + replica.bucket_reads;
+      reads += replica.traffic.reads - old->counters.reads;
       (replica.coordinator == Coordinator::groups ? group_weights : transaction_weights) +=
           coordinator_weight(replica, *old);
     }
@@ -69,11 +69,9 @@ void PartitionMeter::measure(TimePoint now, std::span<const Replica> replicas, R
       history.began = old->began;
       history.seconds = kept * old->seconds + passed.count();
       history.written_bytes = kept * old->written_bytes + added(&Traffic::written_bytes);
-      history.read_bytes =
-          kept * old->read_bytes + added(&Traffic::read_bytes) + static_cast<double>(replica.bucket_read_bytes);
+      history.read_bytes = kept * old->read_bytes + added(&Traffic::read_bytes);
       history.writes = kept * old->writes + write_share * added(&Traffic::writes);
-      history.reads = kept * old->reads +
-                      read_share * (added(&Traffic::reads) + static_cast<double>(replica.bucket_reads)) +
+      history.reads = kept * old->reads + read_share * added(&Traffic::reads) +
                       coordinator_weight(replica, *old) *
                           (replica.coordinator == Coordinator::groups ? of_groups : of_transactions);
     }

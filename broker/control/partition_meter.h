@@ -29,10 +29,7 @@ class PartitionMeter {
     bool leads = false;
     uint64_t size_bytes = 0;
     replication::ClientTraffic traffic;
-    uint64_t uploaded_bytes = 0;  // the part of size_bytes that is in the bucket, too
-    // What consumers have read from the bucket since the last measurement. `traffic` lacks that.
-    uint64_t bucket_read_bytes = 0;
-    uint64_t bucket_reads = 0;
+    uint64_t uploaded_bytes = 0;                  // the part of size_bytes that is in the bucket, too
     Coordinator coordinator = Coordinator::none;  // whose state the partition holds
   };
   struct Requests {  // that the broker has served since its start

@@ -55,14 +55,12 @@ TEST_F(PartitionMeterTest, partitions_share_the_requests_that_carry_several_of_t
   EXPECT_EQ(load.reads, 640U);
 }
 
-TEST_F(PartitionMeterTest, reads_count_also_from_a_follower_and_from_the_bucket) {
+TEST_F(PartitionMeterTest, reads_count_also_from_a_follower) {
   for (const bool leads : {true, false}) {
     replica_.leads = leads;
-    replica_.bucket_read_bytes = replica_.bucket_reads = 0;
     after(5, 0);
-    replica_.traffic.read_bytes += 500;
-    replica_.bucket_read_bytes = 1'000;
-    replica_.bucket_reads = 1;
+    replica_.traffic.read_bytes += 1'500;
+    ++replica_.traffic.reads;
     const metadata::PartitionLoad load = after(5, 0);
     EXPECT_EQ(load.read_bytes, 300U);
     EXPECT_GT(load.reads, 0U);

@@ -35,7 +35,8 @@ broker_library(handlers COLD KIND node
     api_versions_test.cc throttled_requests_test.cc
     admin/admin_test.cc admin/metadata_test.cc admin/quorum_test.cc admin/reassignment_test.cc
     groups/consumer_groups_test.cc groups/group_offsets_test.cc groups/groups_test.cc
-    records/delete_records_test.cc records/describe_producers_test.cc records/fetch_session_test.cc
+    records/delete_records_test.cc records/describe_producers_test.cc records/disk_wait_test.cc
+    records/fetch_session_test.cc
     records/fetch_test.cc records/follower_fetch_test.cc records/offsets_test.cc records/produce_test.cc
     records/produce_transaction_test.cc
     share/share_operation_test.cc

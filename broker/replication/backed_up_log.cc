@@ -3,46 +3,52 @@
 #include <algorithm>
 
 #include "broker/base/ensure.h"
+#include "broker/io/cached_reads.h"
 #include "broker/replication/logger.h"
 #include "broker/replication/tiered_log.h"
 
 namespace millrace::replication {
 
 Result<Capture> BackedUpLog::capture(LeaderEpoch epoch, Offset from, size_t segments_max) {
-  PartitionAccess::Lock lock(partition_);
-  TRY(partition_.check_leading(epoch));
-  storage::Log& log = partition_.log();
-  const Offset high_watermark = partition_.high_watermark();
-  if (high_watermark < led_from_) return Error{Errc::would_block, "its new leader waits for in-sync replicas"};
-  Capture taken{.log_start = log.log_start(),
-                .remote = nullptr,
-                .high_watermark = high_watermark,
-                .from = from,
-                .local_bytes = log.size_bytes(),
-                .is_tiered = partition_.config().log.is_tiered(),
-                .is_compacted = partition_.config().log.compacts_locally()};
-  if (const metadata::RemoteLogPointer remote = tier_.remote()) {
-    taken.log_start = std::max(taken.log_start, remote->start);
-    if (remote->end() > taken.log_start) taken.remote = remote;
-  }
-  taken.from = std::max(from, taken.remote != nullptr ? taken.remote->end() : taken.log_start);
-  if (taken.from >= high_watermark) return taken;
-  TRY_ASSIGN(taken.ranges, log.ranges(taken.from, high_watermark, segments_max));
-  if (taken.ranges.empty()) return taken;
-  TRY_ASSIGN(taken.mark, log.mark_at(taken.ranges.back().end));
-  return taken;
+  return io::wait_unlocked([&]() -> Result<Capture> {
+    PartitionAccess::Lock lock(partition_);
+    TRY(partition_.check_leading(epoch));
+    storage::Log& log = partition_.log();
+    const Offset high_watermark = partition_.high_watermark();
+    if (high_watermark < led_from_) return Error{Errc::would_block, "its new leader waits for in-sync replicas"};
+    Capture taken{.log_start = log.log_start(),
+                  .remote = nullptr,
+                  .high_watermark = high_watermark,
+                  .from = from,
+                  .local_bytes = log.size_bytes(),
+                  .is_tiered = partition_.config().log.is_tiered(),
+                  .is_compacted = partition_.config().log.compacts_locally()};
+    if (const metadata::RemoteLogPointer remote = tier_.remote()) {
+      taken.log_start = std::max(taken.log_start, remote->start);
+      if (remote->end() > taken.log_start) taken.remote = remote;
+    }
+    taken.from = std::max(from, taken.remote != nullptr ? taken.remote->end() : taken.log_start);
+    if (taken.from >= high_watermark) return taken;
+    TRY_ASSIGN(taken.ranges, log.ranges(taken.from, high_watermark, segments_max));
+    if (taken.ranges.empty()) return taken;
+    TRY_ASSIGN(taken.mark, log.mark_at(taken.ranges.back().end));
+    return taken;
+  });
 }
 
 Result<bool> BackedUpLog::continues(LeaderEpoch epoch, const storage::LogMark& mark) {
-  PartitionAccess::Lock lock(partition_);
-  TRY(partition_.check_leading(epoch));
-  storage::Log& log = partition_.log();
-  if (mark.end > log.log_end()) return false;
-  if (mark.end <= log.local_start()) return true;
-  TRY_ASSIGN(const storage::LogMark own, log.mark_at(mark.end));
-  if (own.epoch != mark.epoch) return false;
-  // A single replica can lose records and write others in the same epoch. Compaction changes checksums, too.
-  return own.crc == mark.crc || mark.crc == 0 || partition_.image().replicas.size() > 1 || mark.end <= log.cleaned_to();
+  return io::wait_unlocked([&]() -> Result<bool> {
+    PartitionAccess::Lock lock(partition_);
+    TRY(partition_.check_leading(epoch));
+    storage::Log& log = partition_.log();
+    if (mark.end > log.log_end()) return false;
+    if (mark.end <= log.local_start()) return true;
+    TRY_ASSIGN(const storage::LogMark own, log.mark_at(mark.end));
+    if (own.epoch != mark.epoch) return false;
+    // A single replica can lose records and write others in the same epoch. Compaction changes checksums, too.
+    return own.crc == mark.crc || mark.crc == 0 || partition_.image().replicas.size() > 1 ||
+           mark.end <= log.cleaned_to();
+  });
 }
 
 void BackedUpLog::set_archived(LeaderEpoch epoch, Offset end) {

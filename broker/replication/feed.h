@@ -9,6 +9,7 @@
 #include "broker/base/bytes.h"
 #include "broker/base/clock.h"
 #include "broker/base/strong_id.h"
+#include "broker/io/cached_reads.h"
 #include "broker/replication/link_pulse.h"
 #include "broker/replication/peer_messages.h"
 #include "broker/replication/wake_queue.h"
@@ -57,7 +58,8 @@ struct Feed final : Queueable<Feed> {
     Line line = Line::tail;
     TimePoint at{};
   };
-  std::vector<Sent> sent;             // sent but not acknowledged
+  std::vector<Sent> sent;  // sent but not acknowledged
+  io::CachedReads reads;
   size_t in_flight = 0;               // bytes in `sent`
   std::optional<uint64_t> log_bytes;  // FeedData::log_bytes of the last take()
   size_t unpaced_bytes = 0;           // the log has grown by these while the feed was paced; they may be sent at once
@@ -69,6 +71,7 @@ struct Feed final : Queueable<Feed> {
     blocked,  // waits for acknowledgements because its window is full
   };
   Turn turn = Turn::none;
+  bool is_loading = false;  // a disk thread is loading the next records
   bool reads_log = false;   // the next records are no longer in memory
   bool is_in_sync = false;  // or about to be, at the last take() or acknowledgement: producers wait for it
   bool is_held = false;     // at the last take(): not in sync, and its follower may delay acknowledgements

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/io/cached_reads.h"
 #include "broker/metadata/image/mirrors.h"
 #include "broker/storage/compaction/batch_filter.h"
 #include "broker/storage/producers/producer_state.h"
@@ -49,12 +50,12 @@ Result<CopyState> MirroredLog::state() const {
 }
 
 Result<Bytes> MirroredLog::read(LeaderEpoch epoch, Offset from, size_t bytes_max) const {
-  const Result<storage::ReadInfo> read = [&]() -> Result<storage::ReadInfo> {
+  const Result<storage::ReadInfo> read = io::wait_unlocked([&]() -> Result<storage::ReadInfo> {
     PartitionAccess::Lock lock(partition_);
     TRY(check(epoch));
     storage::Log& log = partition_.log();
     return log.read(from, {.below = log.log_end(), .bytes_max = bytes_max, .at_least_one = true});
-  }();
+  });
   return read ? load(*read) : read.error();
 }
 

@@ -26,8 +26,9 @@ class BackedUpLog;
 class TieredLog;
 
 // One replica of a partition on this broker: its log, its high watermark and, on the leader, the progress of the other
-// replicas. Thread-safe. Its mutex is held for work in memory and in the page cache, and for flushes only during a
-// truncation. A request may hold a partition beyond its deletion.
+// replicas. Thread-safe. Its mutex is held for work in memory and in the page cache. It waits for the disk only during
+// a truncation and after damage; other calls that read use io::wait_unlocked(). A request may hold a partition beyond
+// its deletion.
 //
 // Errors besides Log's: unknown_topic_or_partition after deletion or close; not_leader; fenced_leader_epoch or
 // unknown_leader_epoch if `expected`, the client's leader epoch (kNoLeaderEpoch: any), is older or newer than this
@@ -73,6 +74,7 @@ class Partition final : public storage::Flushable,
   // Call it on the leader if a batch that was read from the log is corrupt. If the log's own copy is, too, the log is
   // repaired from another replica.
   void check_batch(LeaderEpoch epoch, Offset at);
+  void count_remote_read(size_t bytes);                     // that consumers have got from the bucket
   PartitionVersion version() const;                         // takes no lock
   std::vector<ReplicaView> replicas_with(Offset at) const;  // as leader: followers that have `at` or end there
   Result<PartitionOffsets> offsets(LeaderEpoch expected = kNoLeaderEpoch) const;

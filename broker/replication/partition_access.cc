@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "broker/base/ensure.h"
+#include "broker/io/cached_reads.h"
 
 namespace millrace::replication {
 
@@ -85,6 +86,7 @@ void PartitionAccess::publish(Lock& lock, Offset first, size_t bytes, BytesView 
 
 Status PartitionAccess::give_up_records(Lock& lock, Offset from) {
   ENSURE(leads() && config().cut_of(id().partition) == from);
+  const io::WaitsForDisk waits;
   partition_.end_leading(lock.after_);
   bool needs_checkpoints = true;
   const bool keeps_records = from > log().log_start() && from >= log().local_start();

@@ -2,15 +2,18 @@
 
 #include <utility>
 
+#include "broker/io/cached_reads.h"
 #include "broker/replication/partition.h"
 
 namespace millrace::replication {
 
 Result<std::optional<storage::CleaningPlan>> Partition::plan_cleaning() {
-  MutexLock lock(mutex_);
-  if (log_ == nullptr) return Errc::unknown_topic_or_partition;
-  if (config_.compacts_from_ms > clock_.earliest_ms()) return std::optional<storage::CleaningPlan>();
-  return log_->plan_cleaning(log_->last_stable(high_watermark_), replicated_to());
+  return io::wait_unlocked([&]() -> Result<std::optional<storage::CleaningPlan>> {
+    MutexLock lock(mutex_);
+    if (log_ == nullptr) return Errc::unknown_topic_or_partition;
+    if (config_.compacts_from_ms > clock_.earliest_ms()) return std::optional<storage::CleaningPlan>();
+    return log_->plan_cleaning(log_->last_stable(high_watermark_), replicated_to());
+  });
 }
 
 Result<storage::Log::RetentionWork> Partition::swap_cleaned(io::FileSystem& fs, const storage::CleaningPlan& plan,

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/io/cached_reads.h"
 #include "broker/replication/mirrored_log.h"
 #include "broker/replication/partition.h"
 #include "broker/replication/tiered_log.h"
@@ -43,7 +44,7 @@ Result<storage::Log::RetentionWork> Partition::enforce_retention() {
   storage::Log::RetentionWork work;
   DeferredWork after;
   bool has_moved = false;
-  {
+  const Status enforced = io::wait_unlocked([&]() -> Status {
     MutexLock lock(mutex_);
     if (log_ == nullptr) return Errc::unknown_topic_or_partition;
     if (damage_.clear_if_readable(*log_)) push_slot(after);
@@ -51,18 +52,24 @@ Result<storage::Log::RetentionWork> Partition::enforce_retention() {
     const Ages ages = leads() && !tier_->has_unexpired_remote_records() ? Ages::count : Ages::left_to_leader;
     // A mirror may have ended, or lost its source, before it could move the log start.
     const Offset deleted_to = leads() ? end_of_deleted_records(*log_, config_, high_watermark_) : kNoOffset;
-    has_moved = deleted_to > log_->log_start();
-    TRY_ASSIGN(work, has_moved ? log_->advance_log_start(deleted_to) : log_->enforce_retention(high_watermark_, ages));
-    has_moved = has_moved || work.segments != 0;
+    TRY(io::ReadScope::check());
+    const bool has_deleted = deleted_to > log_->log_start();
+    TRY_ASSIGN(const storage::Log::RetentionWork done,
+               has_deleted ? log_->advance_log_start(deleted_to) : log_->enforce_retention(high_watermark_, ages));
+    work.segments += done.segments;
+    work.delete_paths.insert(work.delete_paths.end(), done.delete_paths.begin(), done.delete_paths.end());
+    has_moved = has_moved || has_deleted || done.segments != 0;
     plan_flush(after, false);  // Compaction takes a segment that was sealed for its age only once it is flushed.
     if (has_moved) {
       high_watermark_ = std::max(high_watermark_, log_->log_start());
       state_changed();
       if (leader_ != nullptr) push_feeds(after);  // tells followers the log start, even if no record follows
     }
-  }
+    return ok();
+  });
   finish(after);
   if (has_moved) notify();
+  if (!enforced && work.segments == 0) return enforced.error();
   return work;
 }
 

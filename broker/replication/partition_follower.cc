@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/io/cached_reads.h"
 #include "broker/metadata/state/partition_rules.h"
 #include "broker/replication/logger.h"
 #include "broker/replication/partition.h"
@@ -172,6 +173,7 @@ Status Partition::cut_log(Offset to, bool& needs_checkpoints) {
 }
 
 Result<bool> Partition::correct(LeaderEpoch epoch, const Correction::Entry& answer) {
+  const io::WaitsForDisk waits;  // A truncation flushes, too.
   DeferredWork after;
   Result<bool> outcome = [&]() -> Result<bool> {
     MutexLock lock(mutex_);

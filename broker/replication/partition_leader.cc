@@ -80,7 +80,8 @@ FeedStart Partition::begin_feed(const std::shared_ptr<Feed>& feed, const Subscri
                        : compare(*log_, entry);
     if (!start.answer || start.answer->action != Correction::Action::repair) {
       Result<std::optional<Correction::Entry>> skip = tier_->offer_skip(entry);
-      if (!skip) start = refuse(Refusal::Reason::storage_error);
+      const bool needs_disk = !skip && skip.error().code == Errc::not_cached;
+      if (!skip) start = refuse(needs_disk ? Refusal::Reason::overloaded : Refusal::Reason::storage_error);
       if (skip && skip->has_value()) start.answer = *std::move(skip);
     }
     if (start.is_accepted()) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/io/cached_reads.h"
 #include "broker/metadata/state/partition_rules.h"
 #include "broker/replication/backed_up_log.h"
 #include "broker/replication/mirrored_log.h"
@@ -45,7 +46,7 @@ Offset Partition::read_limit(IsolationLevel isolation) const {
 Result<FetchResult> Partition::fetch(Offset from, size_t bytes_max, bool at_least_one, IsolationLevel isolation,
                                      LeaderEpoch expected, size_t copied_bytes_max, ReadFrom whom) {
   DeferredWork after;
-  Result<FetchResult> result = [&]() -> Result<FetchResult> {
+  Result<FetchResult> result = io::wait_unlocked([&]() -> Result<FetchResult> {
     MutexLock lock(mutex_);
     Result<FetchResult> read = fetch_locked(from, bytes_max, at_least_one, isolation, expected, copied_bytes_max, whom);
     if (read || !is_damage(read.error())) return read;
@@ -53,7 +54,7 @@ Result<FetchResult> Partition::fetch(Offset from, size_t bytes_max, bool at_leas
     // Another replica has the records. With this error, clients look for a leader again and do not treat the records as
     // lost.
     return Error{Errc::io, "corrupt records: " + read.error().context};
-  }();
+  });
   finish(after);
   return result;
 }
@@ -82,9 +83,15 @@ Result<FetchResult> Partition::fetch_locked(Offset from, size_t bytes_max, bool 
   return result;
 }
 
+void Partition::count_remote_read(size_t bytes) {
+  MutexLock lock(mutex_);
+  meter_.count_read(bytes);
+}
+
 void Partition::check_batch(LeaderEpoch epoch, Offset at) {
   DeferredWork after;
   {
+    const io::WaitsForDisk waits;
     MutexLock lock(mutex_);
     if (!check_readable(epoch, ReadFrom::leader) || at < log_->local_start()) return;
     log_->distrust(at);
@@ -139,24 +146,30 @@ Result<std::vector<storage::ActiveProducer>> Partition::producers() const {
 
 Result<std::optional<storage::TimestampOffset>> Partition::find_by_timestamp(Timestamp time, IsolationLevel isolation,
                                                                              LeaderEpoch expected) {
-  MutexLock lock(mutex_);
-  TRY(check_readable(expected, ReadFrom::leader));
-  return log_->find_by_timestamp(time, read_limit(isolation));
+  return io::wait_unlocked([&]() -> Result<std::optional<storage::TimestampOffset>> {
+    MutexLock lock(mutex_);
+    TRY(check_readable(expected, ReadFrom::leader));
+    return log_->find_by_timestamp(time, read_limit(isolation));
+  });
 }
 
 Result<std::optional<storage::TimestampOffset>> Partition::find_max_timestamp(IsolationLevel isolation,
                                                                               LeaderEpoch expected) {
-  MutexLock lock(mutex_);
-  TRY(check_readable(expected, ReadFrom::leader));
-  return log_->find_max_timestamp(read_limit(isolation));
+  return io::wait_unlocked([&]() -> Result<std::optional<storage::TimestampOffset>> {
+    MutexLock lock(mutex_);
+    TRY(check_readable(expected, ReadFrom::leader));
+    return log_->find_max_timestamp(read_limit(isolation));
+  });
 }
 
 Result<storage::Backlog> Partition::backlog(Offset from) {
-  MutexLock lock(mutex_);
-  TRY(check_readable(kNoLeaderEpoch, ReadFrom::leader));
-  TRY_ASSIGN(storage::Backlog backlog, log_->backlog(from, high_watermark_));
-  tier_->add_remote_backlog(from, backlog);
-  return backlog;
+  return io::wait_unlocked([&]() -> Result<storage::Backlog> {
+    MutexLock lock(mutex_);
+    TRY(check_readable(kNoLeaderEpoch, ReadFrom::leader));
+    TRY_ASSIGN(storage::Backlog backlog, log_->backlog(from, high_watermark_));
+    tier_->add_remote_backlog(from, backlog);
+    return backlog;
+  });
 }
 
 Result<storage::EpochEndOffset> Partition::end_offset_for_epoch(LeaderEpoch epoch, LeaderEpoch expected,

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "broker/base/ensure.h"
+#include "broker/io/cached_reads.h"
 #include "broker/metadata/image/tier_damage.h"
 #include "broker/replication/logger.h"
 
@@ -72,32 +73,38 @@ Status TieredLog::check(const TierState* expected) const {
 }
 
 Result<TierState> TieredLog::state() {
-  PartitionAccess::Lock lock(partition_);
-  TRY(check());
-  storage::Log& log = partition_.log();
-  const storage::LogConfig& config = partition_.config().log;
-  const metadata::RemoteLogId id{config.tier.id, partition_.id().partition};
-  TierState state{.role = role(),
-                  .leader_epoch = partition_.image().leader_epoch,
-                  .remote = has_remote() ? *remote_ : metadata::RemoteLog{.id = id},
-                  .log_start = log.log_start(),
-                  .local_start = log.local_start(),
-                  .retention_ms = config.delete_old ? config.retention_ms : -1,
-                  .retention_bytes = config.delete_old ? config.retention_bytes : -1,
-                  .object_bytes = static_cast<size_t>(config.tier.segment_bytes)};
-  if (config.compact && partition_.config().compacts_from_ms <= partition_.clock().earliest_ms())
-    state.compaction = config;
-  if (is_behind_bucket_) return state;
-  // Only the leader needs the position of the remote end within a segment, which costs a read.
-  const Offset end = std::max(state.remote.end(), state.log_start);
-  const Result<storage::TierSizes> sizes = log.tier_sizes(partition_.leads() ? end : log.segment_start(end));
-  if (!sizes && is_damage(sizes.error())) partition_.note_damage(lock, end, sizes.error());
-  TRY_ASSIGN(state.sizes, sizes);
-  uploaded_bytes_ = state.sizes.uploaded;
-  const Offset stable = log.segment_start(log.last_stable(partition_.high_watermark()));
-  state.stable_to = std::min(log.durably_sealed_to(), stable);
-  state.uploadable_to = std::min(state.sizes.due_to, state.stable_to);
-  return state;
+  return io::wait_unlocked([&]() -> Result<TierState> {
+    PartitionAccess::Lock lock(partition_);
+    TRY(check());
+    storage::Log& log = partition_.log();
+    const storage::LogConfig& config = partition_.config().log;
+    const metadata::RemoteLogId id{config.tier.id, partition_.id().partition};
+    TierState state{.role = role(),
+                    .leader_epoch = partition_.image().leader_epoch,
+                    .remote = has_remote() ? *remote_ : metadata::RemoteLog{.id = id},
+                    .log_start = log.log_start(),
+                    .local_start = log.local_start(),
+                    .retention_ms = config.delete_old ? config.retention_ms : -1,
+                    .retention_bytes = config.delete_old ? config.retention_bytes : -1,
+                    .object_bytes = static_cast<size_t>(config.tier.segment_bytes)};
+    if (config.compact && partition_.config().compacts_from_ms <= partition_.clock().earliest_ms())
+      state.compaction = config;
+    if (is_behind_bucket_) return state;
+    // Only the leader needs the position of the remote end within a segment, which costs a read.
+    const Offset end = std::max(state.remote.end(), state.log_start);
+    const Result<storage::TierSizes> sizes = log.tier_sizes(partition_.leads() ? end : log.segment_start(end));
+    if (!sizes && is_damage(sizes.error())) partition_.note_damage(lock, end, sizes.error());
+    TRY_ASSIGN(state.sizes, sizes);
+    uploaded_bytes_ = state.sizes.uploaded;
+    const Offset stable = log.segment_start(log.last_stable(partition_.high_watermark()));
+    state.stable_to = std::min(log.durably_sealed_to(), stable);
+    state.uploadable_to = std::min(state.sizes.due_to, state.stable_to);
+    return state;
+  });
+}
+
+Result<TierState> TieredLog::cached_state() {
+  return io::if_cached([this] { return state(); });
 }
 
 Status TieredLog::maintain(std::optional<uint64_t> bytes, std::vector<std::string>& removed) {
@@ -132,9 +139,11 @@ Status TieredLog::evict(Offset below, uint64_t bytes, std::vector<std::string>& 
 }
 
 Result<storage::SealedRange> TieredLog::next_upload(const TierState& state, Offset from) {
-  PartitionAccess::Lock lock(partition_);
-  TRY(check(&state));
-  return partition_.log().sealed_range(from);
+  return io::wait_unlocked([&]() -> Result<storage::SealedRange> {
+    PartitionAccess::Lock lock(partition_);
+    TRY(check(&state));
+    return partition_.log().sealed_range(from);
+  });
 }
 
 void TieredLog::note_unreadable(const TierState& state, Offset at, const Error& cause) {
@@ -197,6 +206,14 @@ Status TieredLog::resume_leading(const TierState& state) {
   return ok();
 }
 
+void TieredLog::prepare_skip(const Subscribe::Entry& entry) {
+  static_cast<void>(io::wait_unlocked([&]() -> Status {
+                      PartitionAccess::Lock lock(partition_);
+                      if (partition_.is_open()) TRY(offer_skip(entry));
+                      return ok();
+                    }).has_value());
+}
+
 // The follower continues at the start of a segment, because the log has a producer snapshot there. While the bucket
 // is damaged, the follower copies all that this disk has.
 Result<std::optional<Correction::Entry>> TieredLog::offer_skip(const Subscribe::Entry& entry) {
@@ -210,6 +227,7 @@ Result<std::optional<Correction::Entry>> TieredLog::offer_skip(const Subscribe::
   if (at <= entry.log_end || at <= log.log_start()) return skip;
   if (entry.log_end >= log.local_start() && entry.last_epoch != kNoLeaderEpoch) {
     const uint64_t lacking = log.backlog(entry.log_end, at).value_or({}).bytes;
+    TRY(io::ReadScope::check());
     if (lacking <= kCopiedSegmentsMax * config.roll_bytes()) return skip;
   }
   TRY_ASSIGN(storage::LogHistory history, log.history_at(at));

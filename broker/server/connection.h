@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "broker/io/cached_reads.h"
 #include "broker/io/network.h"
 #include "broker/server/frame_decoder.h"
 #include "broker/server/login.h"
@@ -118,6 +119,7 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   void collect();
   void write();
   void send_collected();
+  void load_records();
   void count_unsent();
   void discard_input();
   void after_progress();
@@ -166,6 +168,8 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   uint64_t sent_bytes_ = 0;
   int64_t unsent_charged_ = 0;  // size of replies in slots_ and out_, charged to RequestMemory
   bool waits_writable_ = false;
+  bool waits_for_disk_ = false;
+  io::CachedReads reads_;
   std::optional<TimePoint> blocked_since_;  // since when the client has left replies unread
   int64_t sent_while_blocked_ = 0;          // since the start of the timer that detects stalled clients
   io::TimerId deaf_timer_ = 0;

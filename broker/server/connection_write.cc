@@ -133,17 +133,20 @@ void Connection::write() {
 }
 
 void Connection::send_collected() {
-  while (!out_.empty() && !waits_writable_) {
+  while (!out_.empty() && !waits_writable_ && !waits_for_disk_) {
     const TimeCharge charge = time_charge();
-    const Result<size_t> sent = stream_->write_some(out_);
-    if (sent) {
-      shared_.metrics.sent_bytes.add(*sent);
-      sent_while_blocked_ += static_cast<int64_t>(*sent);
+    const size_t before = out_.size();
+    const std::optional<Result<size_t>> outcome = reads_.attempt([this] { return stream_->write_some(out_); });
+    if (const size_t bytes = before - out_.size(); bytes != 0) {
+      shared_.metrics.sent_bytes.add(bytes);
+      sent_while_blocked_ += static_cast<int64_t>(bytes);
       reactor_.touch(*this);
-      sent_bytes_ += *sent;
+      sent_bytes_ += bytes;
       record_sent();
-      continue;
     }
+    if (!outcome) return load_records();
+    const Result<size_t>& sent = *outcome;
+    if (sent) continue;
     if (sent.error().code == Errc::would_block) {
       waits_writable_ = true;
       if (!blocked_since_) blocked_since_ = shared_.clock.now();
@@ -159,6 +162,20 @@ void Connection::send_collected() {
     }
   }
   if (out_.empty()) blocked_since_.reset();
+}
+
+void Connection::load_records() {
+  if (shared_.disk->is_full()) return close(CloseReason::error, "too many reads are waiting for the disk");
+  waits_for_disk_ = true;
+  shared_.disk->post([weak = weak_from_this(), &loop = reactor_.loop(), load = reads_.take_load()] {
+    if (!weak.expired()) load();
+    loop.post([weak] {
+      const std::shared_ptr<Connection> self = weak.lock();
+      if (self == nullptr) return;
+      self->waits_for_disk_ = false;
+      self->after_progress();
+    });
+  });
 }
 
 // If a connection is closed with unread input, TCP discards sent data that the client has not received yet. So this

@@ -11,6 +11,7 @@
 
 #include "broker/base/clock.h"
 #include "broker/base/once_each.h"
+#include "broker/io/disk_threads.h"
 #include "broker/io/event_loop.h"
 #include "broker/server/connection_limits.h"
 #include "broker/server/quotas.h"
@@ -38,6 +39,7 @@ struct Shared {
   RateLimitedLog refused;  // connections closed because of invalid input
   OnceEach foreign;        // hosts that use other protocols, and which
   Dispatcher* dispatcher = nullptr;
+  io::DiskThreads* disk = nullptr;
 };
 
 // The connections of one loop, with their common read buffer and the order of their last activity. Used only on the

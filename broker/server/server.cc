@@ -36,6 +36,7 @@ Result<std::unique_ptr<Server>> Server::open(ServerOptions options) {
   ENSURE(!options.loops.empty() && options.services != nullptr && options.services->clock != nullptr);
   std::unique_ptr<Server> server(new Server(std::move(options)));
   Server& self = *server;
+  self.shared_.disk = self.options_.services->disk;
   self.handle_->any_loop = self.options_.loops.front();
   {
     MutexLock lock(self.handle_->mutex);

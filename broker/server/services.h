@@ -8,8 +8,9 @@
 #include "broker/base/config_table.h"
 
 namespace millrace::io {
+class DiskThreads;
 class Random;
-}
+}  // namespace millrace::io
 namespace millrace::replication {
 class PartitionManager;
 }
@@ -75,6 +76,7 @@ struct Services {
   io::Random* random = nullptr;
   const ServerConfig* config = nullptr;  // typed configuration of this broker, constant while it runs
   Purgatory* purgatory = nullptr;
+  io::DiskThreads* disk = nullptr;  // needed once the page cache lacks something
   replication::PartitionManager* partitions = nullptr;
   tiering::RemoteReader* remote_reader = nullptr;  // null: the broker has no object store
   std::function<backup::Backups*()> backups{};     // returns null without an object store, and while the broker starts

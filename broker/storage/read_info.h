@@ -14,10 +14,11 @@ namespace millrace::storage {
 
 // Limits of a read from a log.
 struct ReadLimits {
-  Offset below;                        // exclusive: the high watermark, the last stable offset or the log end
-  size_t bytes_max = 0;                // total size of whole batches
-  bool at_least_one = false;           // return the first batch even if it is larger than bytes_max (KIP-74)
-  size_t copied_bytes_max = SIZE_MAX;  // a larger result is returned as a file range
+  Offset below;               // exclusive: the high watermark, the last stable offset or the log end
+  size_t bytes_max = 0;       // total size of whole batches
+  bool at_least_one = false;  // return the first batch even if it is larger than bytes_max (KIP-74)
+  // A larger result is returned as a file range. Without a limit, the caller is going to load() the range.
+  size_t copied_bytes_max = SIZE_MAX;
   bool skips_to_record = false;  // for clients: begin with the first batch that has a record at or after the offset
 };
 

@@ -18,7 +18,7 @@ namespace millrace::tiering {
 // What tiered storage uses of its broker. All pointers are borrowed.
 struct Context {
   objects::ObjectStore* store = nullptr;
-  io::EventLoop* uploads = nullptr;  // reads segments from the disk, and runs all other background work
+  io::EventLoop* uploads = nullptr;  // runs all background work
   io::EventLoop* downloads = nullptr;
   Clock* clock = nullptr;
   io::FileSystem* fs = nullptr;
@@ -36,6 +36,15 @@ struct Context {
   std::function<void()> on_downloaded;  // a read that has waited may succeed now
 
   int64_t setting(const ConfigKey& key) const { return metadata::effective_broker_int(*images->load(), key, config); }
+  // For the loop of uploads; see io/disk_threads.h.
+  template <class Operation>
+  auto when_cached(Operation operation) const {
+    return io::when_cached(partitions->disk_threads(), *uploads, std::move(operation));
+  }
+  template <class Work>
+  auto on_disk_thread(Work work) const {
+    return io::on_disk_thread(partitions->disk_threads(), *uploads, std::move(work));
+  }
   Duration duration(const ConfigKey& key) const { return std::chrono::milliseconds(setting(key)); }
 };
 

@@ -128,6 +128,16 @@ Result<PackedObject> pack_object(storage::SealedRange& range, const ObjectName& 
   return packed;
 }
 
+io::Task<Result<PackedObject>> pack_object(const Context& context, storage::SealedRange& range, ObjectName name,
+                                           size_t bytes_max, Timestamp now_ms) {
+  auto [packed, rest] = co_await context.on_disk_thread([=]() mutable {
+    Result<PackedObject> object = pack_object(range, name, bytes_max, now_ms);
+    return std::pair(std::move(object), std::move(range));
+  });
+  range = std::move(rest);
+  co_return std::move(packed);
+}
+
 Result<Bytes> take_batches(storage::SealedRange& range, size_t bytes_max) {
   TRY_ASSIGN(const storage::LeaderEpochs epochs, storage::LeaderEpochs::parse(range.history.epochs));
   Bytes buffer;

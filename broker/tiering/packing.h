@@ -1,6 +1,7 @@
 #pragma once
 
 #include "broker/objects/object_store.h"
+#include "broker/tiering/context.h"
 #include "broker/tiering/keys.h"
 
 namespace millrace::tiering {
@@ -15,6 +16,10 @@ struct PackedObject {
 // file, and holds no records in memory. After the error corrupt, range.base is the offset of the damaged batch.
 Result<PackedObject> pack_object(storage::SealedRange& range, const ObjectName& name, size_t bytes_max,
                                  Timestamp now_ms);
+
+// The same on a disk thread.
+io::Task<Result<PackedObject>> pack_object(const Context& context, storage::SealedRange& range, ObjectName name,
+                                           size_t bytes_max, Timestamp now_ms);
 
 // Makes an object of verified batches. `entry` has its ID, predecessor, base, age and last leader epoch.
 // Leaves out the batches that end before the base. Error: corrupt if there are no others.

@@ -76,18 +76,10 @@ Result<RemoteRead> RemoteReader::read(const RemoteLog& log, Offset from, const s
   if (!result) return Error{Errc::io, result.error().context};
   context_.metrics->read_bytes.add(result->read.size_bytes());
   const MutexLock lock(mutex_);
-  Served& served = served_[log.id];
-  served.bytes += result->read.size_bytes();
-  ++served.reads;
   BlockCache::Entry* const entry = cache_.find(cache_id(log), from);
   if (entry != nullptr && result->read.has_record && result->end >= std::min(entry->end, limits.below))
     entry->protected_until = now;
   return result;
-}
-
-std::map<RemoteLogId, RemoteReader::Served> RemoteReader::take_served() {
-  const MutexLock lock(mutex_);
-  return std::exchange(served_, {});
 }
 
 Error RemoteReader::note_miss(const RemoteLog& log, Offset from) {

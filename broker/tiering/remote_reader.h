@@ -31,12 +31,6 @@ class RemoteReader {
   void search(const TimeSearch& search, TimePoint deadline, std::function<void(TimeSearchResult)> done);
   std::string problem() const EXCLUDES(mutex_);  // why a recent read has failed, or ""
 
-  struct Served {
-    uint64_t bytes = 0;
-    uint64_t reads = 0;
-  };
-  std::map<RemoteLogId, Served> take_served() EXCLUDES(mutex_);  // by read() since the last call
-
  private:
   using Position = std::pair<RemoteLogId, Offset>;
   struct Miss {
@@ -69,7 +63,6 @@ class RemoteReader {
   mutable Mutex mutex_;  // a leaf lock
   BlockCache cache_ GUARDED_BY(mutex_);
   std::map<Position, Miss> misses_ GUARDED_BY(mutex_);
-  std::map<RemoteLogId, Served> served_ GUARDED_BY(mutex_);
   std::string problem_ GUARDED_BY(mutex_);
   Position problem_at_ GUARDED_BY(mutex_);  // with the log's own ID, because a repair changes its cache_id()
   TimePoint problem_until_ GUARDED_BY(mutex_){};

@@ -31,16 +31,6 @@ TEST_F(RemoteReaderTest, the_first_record_takes_three_round_trips_and_the_others
   EXPECT_EQ(bucket_.requests(Operation::get) - gets, 2U + 16);
 }
 
-TEST_F(RemoteReaderTest, what_it_has_served_is_counted_once_for_each_log) {
-  upload(13);
-  const Result<RemoteRead> found = read_remote(remote(), Offset{0});
-  ASSERT_TRUE(found);
-  const RemoteReader::Served served = storage_->reader().take_served().at(remote().id);
-  EXPECT_EQ(served.bytes, found->read.size_bytes());
-  EXPECT_EQ(served.reads, 1U);
-  EXPECT_TRUE(storage_->reader().take_served().empty());
-}
-
 // Only the pages that the read needs exist.
 TEST_F(RemoteReaderTest, a_million_objects_need_no_request_at_the_start_and_three_for_a_read) {
   upload(17);

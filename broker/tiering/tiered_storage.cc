@@ -58,7 +58,7 @@ void TieredStorage::start() {
   context_.uploads->post([this] {
     collector_.start();
     sweeper_.add(sweep_partitions());
-    check_partitions();
+    sweeper_.add(check_partitions());
   });
 }
 
@@ -71,7 +71,7 @@ double TieredStorage::share_to_evict() const {
   return std::clamp((static_cast<double>(disk.used_bytes) - allowed) / static_cast<double>(evictable_bytes_), 0.0, 1.0);
 }
 
-void TieredStorage::maintain(replication::Partition& partition, const TierState& state, double share) {
+Task<Done> TieredStorage::maintain(replication::Partition& partition, const TierState& state, double share) {
   const auto led = led_.find(state.remote.id);
   const bool may_be_last_copy =
       led != led_.end() && (led->second.damaged_steps != 0 || led->second.damaged_to > state.local_start);
@@ -80,15 +80,17 @@ void TieredStorage::maintain(replication::Partition& partition, const TierState&
     bytes = static_cast<uint64_t>(share * static_cast<double>(state.sizes.uploaded));
   }
   std::vector<std::string> removed;
-  if (const Status kept = partition.tier().maintain(bytes, removed); !kept) {
+  const Status kept = co_await context_.when_cached([&] { return partition.tier().maintain(bytes, removed); });
+  if (!kept) {
     kLog.debug("could not apply local retention",
                {{"log", partition_name(partition)}, {"error", kept.error().to_string()}});
   }
   // The space must be free before the next check. Open files stay readable, and the next start removes what is left.
   for (const std::string& path : removed) static_cast<void>(static_cast<bool>(context_.fs->remove(path)));
+  co_return {};
 }
 
-void TieredStorage::check_partitions() {
+Task<Done> TieredStorage::check_partitions() {
   ++checks_;
   plan_compaction();
   if (context_.clock->now() - retention_at_ >= context_.duration(replication::kRetentionCheckIntervalMs)) {
@@ -101,11 +103,11 @@ void TieredStorage::check_partitions() {
   uint64_t remote_bytes = 0, due_bytes = 0;
   bool has_tiers = false;
   for (const std::shared_ptr<replication::Partition>& partition : context_.partitions->all()) {
-    const Result<TierState> state = partition->tier().state();
+    const Result<TierState> state = co_await context_.when_cached([&] { return partition->tier().state(); });
     if (!state) continue;
     has_tiers = true;
     evictable_bytes_ += state->sizes.uploaded;
-    maintain(*partition, *state, share);
+    co_await maintain(*partition, *state, share);
     if (state->role == TierState::Role::follows) continue;
     remote_bytes += state->remote.all.bytes;
     due_bytes += state->sizes.due;
@@ -120,14 +122,15 @@ void TieredStorage::check_partitions() {
   while (!due_.empty() && workers_.running() < kWorkersMax) workers_.add(work(due_));
   while (!offline_.empty() && offline_workers_.running() < kWorkersMax) offline_workers_.add(work(offline_));
   while (!moved_.empty() && move_checkers_.running() < kWorkersMax) move_checkers_.add(check_moves());
-  context_.uploads->run_after(interval_, [this] { check_partitions(); });
+  context_.uploads->run_after(interval_, [this] { sweeper_.add(check_partitions()); });
+  co_return {};
 }
 
 // Takes the partition that has waited longest.
 void TieredStorage::plan_compaction() {
   if (compaction_ != nullptr) {
     const auto led = led_.find(compaction_->id);
-    const Result<TierState> state = led == led_.end() ? Errc::not_leader : led->second.partition->tier().state();
+    const Result<TierState> state = led == led_.end() ? Errc::not_leader : led->second.partition->tier().cached_state();
     if (state && compaction_->fits(*state)) return;
     compaction_.reset();
   }
@@ -138,7 +141,7 @@ void TieredStorage::plan_compaction() {
       first = &led;
   }
   if (first == nullptr || !config_bool(*context_.config.static_values, replication::kCleanerEnable)) return;
-  const Result<TierState> state = first->partition->tier().state();
+  const Result<TierState> state = first->partition->tier().cached_state();
   if (state && state->compaction) compaction_ = std::make_shared<Compaction>(context_, bucket_, manifests_, *state);
 }
 
@@ -278,7 +281,7 @@ Task<Status> TieredStorage::check_suspect_offset(Led& led, const TierState& stat
 }
 
 Task<bool> TieredStorage::take_step(Led& led) {
-  const Result<TierState> state = led.partition->tier().state();
+  const Result<TierState> state = led.partition->tier().cached_state();
   if (!state || state->role == TierState::Role::follows) co_return false;
   const auto current = led_.find(state->remote.id);
   if (current == led_.end() || &current->second != &led) co_return false;  // the topic has a new tier ID
@@ -361,7 +364,7 @@ Task<Done> TieredStorage::sweep_partitions() {
       Led& led = at->second;
       if (context_.clock->now() < led.sweep_at || led.damaged_steps != 0) continue;
       if (led.damaged_to == Offset{0} && !collector_.can_sweep()) continue;  // a repair does not wait for deletions
-      const Result<TierState> state = led.partition->tier().state();
+      const Result<TierState> state = led.partition->tier().cached_state();
       if (!state || !identity_.verified()) continue;
       if (const Step step = step_for(led, *state); step == Step::rebuild || step == Step::mark_damage) continue;
       led.sweep_at = context_.clock->now() + sweep_interval_;

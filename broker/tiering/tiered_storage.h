@@ -55,9 +55,9 @@ class TieredStorage {
     TimePoint caught_up_at{};  // when nothing was due, or when an upload has last succeeded
   };
 
-  void check_partitions();
+  Task<Done> check_partitions();
   double share_to_evict() const;
-  void maintain(replication::Partition& partition, const replication::TierState& state, double share);
+  Task<Done> maintain(replication::Partition& partition, const replication::TierState& state, double share);
   void plan(const std::shared_ptr<replication::Partition>& partition, const replication::TierState& state);
   void plan_compaction();
   void end_compaction_step(Led& led, Step step, const Status& outcome);

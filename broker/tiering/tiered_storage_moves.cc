@@ -40,7 +40,7 @@ Task<Done> TieredStorage::check_moves() {
 // An outage is no sign of damage, and brokers must be replaceable during one.
 Task<Done> TieredStorage::check_move(RemoteLogId id) {
   const Result<replication::TierState> state =
-      led_.contains(id) ? led_[id].partition->tier().state() : Errc::not_leader;
+      led_.contains(id) ? led_[id].partition->tier().cached_state() : Errc::not_leader;
   if (!state || state->remote.id != id) co_return {};
   if (!origins_of(*context_.images->load(), id.tier).empty())
     co_return {};  // a listing would lack the uncopied objects

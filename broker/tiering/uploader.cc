@@ -45,7 +45,7 @@ Error local_failure(Uploader::Job& job, Error error, Offset at) {
 }
 
 bool is_unchanged(const Uploader::Job& job) {
-  const Result<TierState> now = job.partition.tier().state();
+  const Result<TierState> now = job.partition.tier().cached_state();
   return now && now->role == job.state.role && now->leader_epoch == job.state.leader_epoch &&
          now->remote == job.state.remote && now->retention_ms == job.state.retention_ms &&
          now->retention_bytes == job.state.retention_bytes &&
@@ -179,7 +179,8 @@ Task<Status> Uploader::upload_segments(Job& job, Revision& revision, Offset from
     if (from == range.end) {
       const bool is_enough = segments++ >= job.segments_max || bytes >= job.segments_max * job.state.object_bytes;
       if (from >= to_min && (is_enough || from >= job.state.uploadable_to)) break;
-      Result<storage::SealedRange> next = job.partition.tier().next_upload(job.state, from);
+      Result<storage::SealedRange> next =
+          co_await context_.when_cached([&] { return job.partition.tier().next_upload(job.state, from); });
       if (!next) {
         outcome = local_failure(job, next.error(), from);
         break;
@@ -190,7 +191,8 @@ Task<Status> Uploader::upload_segments(Job& job, Revision& revision, Offset from
     const ObjectName name{.id = revision.new_id(),
                           .base = from,
                           .previous = objects.empty() ? revision.last_object() : objects.back().id.random};
-    Result<PackedObject> packed = pack_object(range, name, job.state.object_bytes, context_.clock->wall_ms());
+    Result<PackedObject> packed =
+        co_await pack_object(context_, range, name, job.state.object_bytes, context_.clock->wall_ms());
     if (!packed) {
       uploads_.release();
       outcome = local_failure(job, packed.error(), range.base);

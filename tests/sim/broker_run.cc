@@ -36,7 +36,7 @@ app::NodeConfig config_of(const World& world, const Machine& machine) {
   return config;
 }
 
-app::Platform platform_of(World& world, const Machine& machine,
+app::Platform platform_of(World& world, const Machine& machine, io::DiskThreads& disk_threads,
                           std::function<void(const metadata::ImagePointer&)> on_image) {
   return {.clock = machine.clock,
           .random = machine.random,
@@ -44,6 +44,7 @@ app::Platform platform_of(World& world, const Machine& machine,
           .network = machine.network,
           .boot_id = machine.boot_id,
           .open_files = {.files = 64, .connections = INT32_MAX},
+          .disk_threads = &disk_threads,
           .flusher_threads = 0,
           .log_opening_threads = 1,
           .snapshot_entries = 60,
@@ -63,13 +64,23 @@ BrokerRun::BrokerRun(World& world, const Machine& machine, Events events)
       raft_link_(world.links, machine.id),
       controller_link_(world.links, machine.id),
       peer_transport_(world.peers, machine.id),
-      broker_(config_, platform_of(world, machine, [this](const auto& image) { on_image(image); }),
+      broker_(config_, platform_of(world, machine, *this, [this](const auto& image) { on_image(image); }),
               {.on_serving = [this] { on_serving(); }, .on_fatal = events_.on_end, .on_refused = events_.on_end}) {}
 
 BrokerRun::~BrokerRun() { *alive_ = false; }
 
 NodeLoop* BrokerRun::new_loop() {
   return loops_.emplace_back(std::make_unique<NodeLoop>(world_.scheduler, *machine_.clock, machine_.around)).get();
+}
+
+void BrokerRun::post(std::function<void()> task) {
+  NodeLoop* const thread = disk_threads_[world_.random.below(disk_threads_.size())];
+  const std::chrono::microseconds delay(world_.random.below(world_.random.chance(20) ? 50'000 : 500));
+  thread->post([thread, delay, task = std::move(task)] { thread->run_after(delay, task); });
+}
+
+bool BrokerRun::may_wait_for_disk(const NodeLoop& loop) const {
+  return &loop == flush_loop_ || std::ranges::find(disk_threads_, &loop) != disk_threads_.end();
 }
 
 Status BrokerRun::start() {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <functional>
 #include <memory>
 #include <string>
@@ -39,14 +40,14 @@ struct Machine {
 
 // One process of a broker, from its start to its stop or crash. It runs the product's app::Broker on a simulated disk,
 // simulated clocks and simulated networks. Call all functions between two steps.
-class BrokerRun {
+class BrokerRun : private io::DiskThreads {
  public:
   struct Events {
     std::function<void(const metadata::ImagePointer&)> on_image;  // within a step
     std::function<void(const Error&)> on_end;                     // it cannot go on; within a step, perhaps repeatedly
   };
   BrokerRun(World& world, const Machine& machine, Events events);
-  ~BrokerRun();  // after crash() or once stop() is done
+  ~BrokerRun() override;  // after crash() or once stop() is done
 
   Status start();
   // Hands over what it leads, answers what is owed, closes every log; then calls `done` between two steps.
@@ -59,6 +60,7 @@ class BrokerRun {
   // What an operator asks of the controller through this broker. `done` once, unless the process ends before.
   void ask(control::ControllerCall call, Duration timeout, control::ControllerDone done);
   Result<rpc::BrokerSelf> self() const;
+  bool may_wait_for_disk(const NodeLoop& loop) const;
   bool is_serving() const { return broker_.is_serving(); }
   bool is_stopping() const { return broker_.is_stopping(); }
   control::MetadataQuorum* quorum() { return broker_.quorum.member.get(); }
@@ -73,6 +75,7 @@ class BrokerRun {
   void set_bucket_outage(bool outage) { world_.bucket->set_outage(*store_, outage); }
 
  private:
+  void post(std::function<void()> task) override;
   NodeLoop* new_loop();
   void on_image(const metadata::ImagePointer& image);
   void on_serving();
@@ -91,6 +94,7 @@ class BrokerRun {
   std::vector<std::unique_ptr<NodeLoop>> loops_;
   NodeLoop *quorum_loop_ = new_loop(), *apply_loop_ = new_loop(), *transactions_loop_ = new_loop();
   NodeLoop *reactor_ = new_loop(), *flush_loop_ = new_loop();
+  const std::array<NodeLoop*, 2> disk_threads_{new_loop(), new_loop()};
   const std::unique_ptr<objects::ObjectStore> store_ =
       world_.bucket && machine_.has_bucket ? world_.bucket->connect() : nullptr;
   NodeLoop *uploads_loop_ = store_ ? new_loop() : nullptr, *downloads_loop_ = store_ ? new_loop() : nullptr;

@@ -47,6 +47,7 @@ Cluster::Cluster(uint64_t seed, bool print, Scope scope) : world_(seed, print), 
     plain.min_insync = 1;
     plain.elects_uncleanly = true;
   }
+  world_.has_small_cache = scope.has_small_cache;
   archive_ = std::make_unique<Archive>(*this);
   if (scope.has_tiers) add_tiers();
   const int32_t first = scope.is_operated ? 0 : 1;  // pods count from 0

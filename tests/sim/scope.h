@@ -35,6 +35,7 @@ struct Scope {
   bool has_slow_links = false;         // a message with records takes seconds
   bool has_full_followers = false;     // while their leaders delete records
   bool has_wrong_clock = false;        // of one machine, by more than any retention
+  bool has_small_cache = false;        // the page cache keeps dropping the logs
   bool has_backup = false;             // restores and undeletions; only on request
   bool has_mirror = false;             // a second cluster, and switches between both
   bool has_late_writes = false;        // aborts that overtake writes; only on request

@@ -13,6 +13,7 @@ SimNode::SimNode(World& world, BrokerId id, std::vector<BrokerId> voters, const 
       clock_(world.clock, std::chrono::seconds(100 * id.value())),
       random_(seed * 2 + 1) {
   ENSURE(fs_.create_directories("/data"));
+  fs_.on_disk_read([this](const std::string& path) { check_disk_read(path); });
   machine_ = {.id = id,
               .voters = std::move(voters),
               .values = values,
@@ -32,7 +33,10 @@ SimNode::~SimNode() {
 void SimNode::around(NodeLoop& loop, const std::function<void()>& task) {
   if (run_) shown_times_.note(run_->clock().wall_ms(), world_.clock.wall_ms());
   const uint64_t before = fs_.calls();
+  if (world_.has_small_cache && world_.clock.now() >= evicts_at_) evict_logs();
+  running_ = &loop;
   task();
+  running_ = nullptr;
   const uint64_t calls = fs_.calls();
   if (calls > dies_after_) return end_later("died in an I/O call");
   if (calls != before && is_disk_hung_) {
@@ -41,6 +45,23 @@ void SimNode::around(NodeLoop& loop, const std::function<void()>& task) {
   } else if (calls != before && per_write_ != Duration::zero()) {
     loop.inner().pause_until(world_.clock.now() + per_write_ * static_cast<int64_t>(calls - before) + per_flush_);
   }
+}
+
+// The metadata log has loops of its own, which wait for the disk.
+void SimNode::evict_logs() {
+  evicts_at_ = world_.clock.now() + std::chrono::milliseconds(random_.below(random_.chance(3) ? 10 : 1000));
+  fs_.evict([](const std::string& path) {
+    const std::string directory = io::parent_path(path);
+    return !directory.ends_with("metadata-0") && std::isdigit(directory.back()) != 0;
+  });
+}
+
+void SimNode::check_disk_read(const std::string& path) {
+  if (running_ == nullptr || run_ == nullptr || io::ReadScope::is(io::ReadScope::Kind::waits)) return;
+  world_.trace.count("reads from the disk");
+  if (Mutex::is_any_held()) world_.trace.violation("no read from the disk holds a lock", name_ + ": " + path);
+  if (!run_->may_wait_for_disk(*running_))
+    world_.trace.violation("no event loop waits for a read from the disk", name_ + ": " + path);
 }
 
 void SimNode::hang_disk(bool hangs) {

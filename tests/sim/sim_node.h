@@ -78,6 +78,8 @@ class SimNode {
 
  private:
   void around(NodeLoop& loop, const std::function<void()>& task);
+  void evict_logs();
+  void check_disk_read(const std::string& path);
   void end(const std::string& why, bool power);
   void cannot_go_on(const Error& why);
   std::vector<std::string> segments() const;  // of partitions
@@ -97,7 +99,8 @@ class SimNode {
   uint64_t power_losses_ = 0;
   uint64_t dies_after_ = io::sim::SimFileSystem::kNever;
   Duration per_write_{}, per_flush_{};
-  TimePoint suspended_until_{};
+  TimePoint suspended_until_{}, evicts_at_{};
+  const NodeLoop* running_ = nullptr;  // null between tasks, when the checks read the logs
   bool is_disk_hung_ = false;
   std::vector<NodeLoop*> hung_loops_;
   bool refuses_logs_ = false;

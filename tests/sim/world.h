@@ -39,6 +39,7 @@ struct World {
   ConfigValues bucket_config;                     // what all brokers add to their configuration in order to use it
   std::string bucket_folder;                      // the prefix of the cluster's keys
   std::optional<uint64_t> backup_object_bytes;
+  bool has_small_cache = false;
   bool has_registry_and_acls = false;                      // All clients are super users.
   Duration flush_interval = std::chrono::milliseconds(1);  // how often brokers look for logs to flush
 

@@ -1,4 +1,5 @@
 python_test(crash 300 quick gate)
+python_test(cold_reads 120 gate)
 python_test(compaction 300 gate)
 python_test(disk_failure 120 gate)
 python_test(full_disk 120 gate)

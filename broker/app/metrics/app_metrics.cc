@@ -187,6 +187,10 @@ void add_process(Page& page) {
              static_cast<double>(usage.peak_resident_bytes));
   page.gauge("process_open_fds", "Open file descriptors of the process, including connections.",
              static_cast<double>(usage.open_files));
+  page.start("millrace_storage_disk_read_bytes_total",
+             "Data that the broker has read from the disk because the page cache lacked it, in bytes.",
+             MetricType::Counter);
+  page.count(usage.disk_read_bytes);
 }
 
 }  // namespace

@@ -81,7 +81,8 @@ void Broker::open_partitions(const metadata::ImagePointer& image, metadata::Gone
                                                      .isr_watch = membership.isr_keeper.get(),
                                                      .gone = std::move(gone),
                                                      .threads = platform_.log_opening_threads,
-                                                     .open_volume = platform_.open_volume},
+                                                     .open_volume = platform_.open_volume,
+                                                     .disk = platform_.disk_threads},
                                                     image);
   if (!opened) {
     if (events_.on_fatal) events_.on_fatal(opened.error());
@@ -196,8 +197,7 @@ void Broker::start_serving() {
 
 void Broker::measure_partitions() {
   if (is_stopping_) return;
-  const std::vector<control::PartitionMeter::Replica> all =
-      metered_replicas(*replicas.partitions, clients.services.remote_reader);
+  const std::vector<control::PartitionMeter::Replica> all = metered_replicas(*replicas.partitions);
   control::PartitionMeter::Requests requests;
   for (size_t row = 0; row < clients.services.handlers.size(); ++row) {
     add_requests(requests, clients.services.handlers[row].api, clients.server->metrics().apis[row].requests.value());

@@ -134,6 +134,7 @@ Status Broker::open_server(std::vector<io::EventLoop*> reactors,
   services.random = platform_.random;
   services.config = &server_config_;
   services.purgatory = clients.purgatory.get();
+  services.disk = platform_.disk_threads;
   services.images = &images;
   services.failovers = &clients.failovers;
   services.fetch_sessions = clients.sessions.get();

@@ -1,18 +1,12 @@
 #include "broker/app/node/metered_work.h"
 
-#include <map>
-
 #include "broker/metadata/image/cluster_image.h"
 #include "broker/replication/partition.h"
-#include "broker/replication/tiered_log.h"
 
 namespace millrace::app {
 
-std::vector<control::PartitionMeter::Replica> metered_replicas(replication::PartitionManager& partitions,
-                                                               tiering::RemoteReader* bucket) {
+std::vector<control::PartitionMeter::Replica> metered_replicas(replication::PartitionManager& partitions) {
   using Coordinator = control::PartitionMeter::Coordinator;
-  std::map<metadata::RemoteLogId, tiering::RemoteReader::Served> served;
-  if (bucket != nullptr) served = bucket->take_served();
   std::vector<control::PartitionMeter::Replica> all;
   for (const auto& partition : partitions.all()) {
     const replication::PartitionSummary now = partition->summary();
@@ -21,11 +15,6 @@ std::vector<control::PartitionMeter::Replica> metered_replicas(replication::Part
     control::PartitionMeter::Replica& replica = all.back();
     if (partition->id().topic == metadata::kOffsetsTopic) replica.coordinator = Coordinator::groups;
     if (partition->id().topic == metadata::kTransactionsTopic) replica.coordinator = Coordinator::transactions;
-    const metadata::RemoteLogPointer log = served.empty() ? nullptr : partition->tier().remote_log();
-    const auto found = log == nullptr ? served.end() : served.find(log->id);
-    if (found == served.end()) continue;
-    replica.bucket_read_bytes = found->second.bytes;
-    replica.bucket_reads = found->second.reads;
   }
   return all;
 }

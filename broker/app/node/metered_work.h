@@ -5,14 +5,11 @@
 #include "broker/control/partition_meter.h"
 #include "broker/protocol/api_key.h"
 #include "broker/replication/manager/partition_manager.h"
-#include "broker/tiering/tiered_storage.h"
 
 // Collects the input of the PartitionMeter from the parts of a broker that do the work.
 namespace millrace::app {
 
-// `bucket` is null without an object store. Each call takes the reads that it has served since the previous one.
-std::vector<control::PartitionMeter::Replica> metered_replicas(replication::PartitionManager& partitions,
-                                                               tiering::RemoteReader* bucket);
+std::vector<control::PartitionMeter::Replica> metered_replicas(replication::PartitionManager& partitions);
 
 void add_requests(control::PartitionMeter::Requests& requests, protocol::ApiKey api, uint64_t count);
 

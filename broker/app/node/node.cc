@@ -22,6 +22,7 @@
 #include "broker/io/posix/epoll_event_loop.h"
 #include "broker/io/posix/epoll_network.h"
 #include "broker/io/posix/kernel_random.h"
+#include "broker/io/posix/page_cache.h"
 #include "broker/io/posix/posix_file_system.h"
 #include "broker/io/posix/posix_volume.h"
 #include "broker/io/posix/process_usage.h"
@@ -38,6 +39,9 @@
 namespace millrace::app {
 
 using io::posix::EpollEventLoop;
+
+// Records that were read from the disk may fill this part of the memory.
+constexpr uint64_t kReplayShare = 4, kReplayBytesMax = uint64_t{16} << 30;
 
 constexpr int32_t kRegistryConnectionsMax = 2048;
 
@@ -63,7 +67,9 @@ struct Node::State {
       config.schemas ? std::min(open_files.connections / 4, kRegistryConnectionsMax) : 0;
   io::posix::RealClock clock;
   io::posix::KernelRandom random;
-  io::posix::PosixFileSystem fs;
+  io::posix::ReplayCache replays{std::min(io::posix::usable_memory_bytes() / kReplayShare, kReplayBytesMax)};
+  io::posix::PosixFileSystem fs{replays};
+  io::DiskThreadPool disk_threads{std::clamp<size_t>(static_cast<size_t>(2 * io::posix::usable_cpus()), 8, 32)};
   io::posix::EpollNetwork network;
   NodeMirrors logins{config, fs, clock};
   std::unique_ptr<EpollEventLoop> background;
@@ -92,6 +98,7 @@ Platform Node::State::platform() {
           .boot_id = io::posix::boot_id(),
           .open_files = {open_files.files, open_files.connections - registry_connections},
           .open_volume = io::posix::open_volume,
+          .disk_threads = &disk_threads,
           .log_opening_threads = std::clamp<size_t>(static_cast<size_t>(io::posix::usable_cpus()), 2, 32),
           .use_client_settings = std::bind_front(&NodeMirrors::use_settings, &logins),
           .open_schema_import = [this](const mirror::SchemaSource& source) {
@@ -290,6 +297,7 @@ Status Node::State::stop() {
   for (EpollEventLoop* loop : {load.get(), quorum_disk.get(), disk_probe.get(), apply.get(), background.get()}) {
     if (loop != nullptr) loop->stop();
   }
+  disk_threads.stop();
   Status closed = broker.close();
   broker.destroy();
   object_store.reset();

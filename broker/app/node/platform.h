@@ -7,6 +7,7 @@
 #include "broker/app/node/open_files.h"
 #include "broker/base/clock.h"
 #include "broker/control/controller_calls.h"
+#include "broker/io/disk_threads.h"
 #include "broker/io/event_loop.h"
 #include "broker/io/file_system.h"
 #include "broker/io/network.h"
@@ -34,7 +35,8 @@ struct Platform {
   io::Network* network = nullptr;  // for clients
   std::string boot_id;             // changes when the machine restarts
   OpenFilesShares open_files;
-  io::OpenVolume open_volume{};  // may be empty
+  io::OpenVolume open_volume{};             // may be empty
+  io::DiskThreads* disk_threads = nullptr;  // must stop with the loops
   size_t flusher_threads = storage::Flusher::kThreads;
   size_t log_opening_threads = 2;
   // The simulation lowers these, so that its short runs make and send snapshots of the metadata log.
@@ -52,7 +54,7 @@ struct Platform {
 // The event loops besides those of client connections. Heartbeats of the quorum and of brokers have their own, so that
 // they do not wait behind record data.
 struct Loops {
-  io::EventLoop* background = nullptr;        // retention, compaction, group loading and timers
+  io::EventLoop* background = nullptr;        // checkpoints, the deletion of files, and timers
   std::vector<io::EventLoop*> replication{};  // at least one
   io::EventLoop* quorum = nullptr;
   io::EventLoop* quorum_disk = nullptr;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "broker/handlers/handlers.h"
+#include "broker/handlers/records/disk_wait.h"
 #include "broker/handlers/records/fetch_operation.h"
 #include "broker/handlers/records/fetch_quota.h"
 #include "broker/handlers/records/leader_hints.h"
@@ -110,6 +111,7 @@ class Fetch {
         reply_(std::move(reply)) {}
 
   FetchOperation& operation() { return operation_; }
+  const RequestContext& context() const { return context_; }
   // Reads again after a wait. The dispatcher has charged only the time before it.
   void serve_again() {
     const TimeCharge charge(context_.quota.get());
@@ -259,6 +261,28 @@ FetchResponse all_denied(const FetchRequest& request) {
   return response;
 }
 
+void send_when_complete(Services& services, const std::shared_ptr<Fetch>& fetch, int32_t wait_ms) {
+  const FetchOperation& operation = fetch->operation();
+  if (operation.awaits_bucket()) {
+    const int64_t remote_ms =
+        metadata::effective_broker_int(*services.images->load(), metadata::kRemoteFetchWaitMs, *services.broker);
+    wait_ms = std::max(wait_ms, static_cast<int32_t>(remote_ms));
+  }
+  if (wait_ms <= 0 || operation.is_complete()) return fetch->send();
+  // A waiting fetch keeps its rights, although an ACL may be deleted meanwhile.
+  constexpr int32_t kWaitWithAclsMaxMs = 30'000;
+  if (services.authorizer != nullptr) wait_ms = std::min(wait_ms, kWaitWithAclsMaxMs);
+  services.purgatory->park({.loop = &fetch->context().loop(),
+                            .ready = [fetch] { return fetch->operation().is_ready(); },
+                            .finish =
+                                [fetch](WakeReason reason) {
+                                  if (reason != WakeReason::client_gone) fetch->serve_again();
+                                  fetch->send();
+                                },
+                            .client = watch_key(fetch->context().connection.get())},
+                           operation.keys(), services.clock->now() + std::chrono::milliseconds(wait_ms));
+}
+
 void handle_fetch(Services& services, RequestContext context, FetchRequest request, Reply<FetchResponse> reply) {
   // Followers replicate with another protocol, so a follower that sends this request does not belong to this cluster.
   const int32_t replica =
@@ -288,30 +312,20 @@ void handle_fetch(Services& services, RequestContext context, FetchRequest reque
     if (services.zones != nullptr) services.zones->note_rack(context, request.rack_id);
     if (services.config->selects_by_rack) limits.rack = std::move(request.rack_id);
   }
-  io::EventLoop& loop = context.loop();
-  const WatchKey client = watch_key(context.connection.get());
   auto fetch =
       std::make_shared<Fetch>(services, std::move(context), std::move(limits), std::move(plan), std::move(reply));
   FetchOperation& operation = fetch->operation();
   operation.serve();
-  if (operation.awaits_bucket()) {
-    const int64_t wait_ms =
-        metadata::effective_broker_int(*services.images->load(), metadata::kRemoteFetchWaitMs, *services.broker);
-    request.max_wait_ms = std::max(request.max_wait_ms, static_cast<int32_t>(wait_ms));
-  }
-  if (request.max_wait_ms <= 0 || operation.is_complete()) return fetch->send();
-  // A waiting fetch keeps its rights, although an ACL may be deleted meanwhile.
-  constexpr int32_t kWaitWithAclsMaxMs = 30'000;
-  if (services.authorizer != nullptr) request.max_wait_ms = std::min(request.max_wait_ms, kWaitWithAclsMaxMs);
-  services.purgatory->park({.loop = &loop,
-                            .ready = [fetch] { return fetch->operation().is_ready(); },
-                            .finish =
-                                [fetch](WakeReason reason) {
-                                  if (reason != WakeReason::client_gone) fetch->serve_again();
-                                  fetch->send();
-                                },
-                            .client = client},
-                           operation.keys(), services.clock->now() + std::chrono::milliseconds(request.max_wait_ms));
+  if (!operation.awaits_disk()) return send_when_complete(services, fetch, request.max_wait_ms);
+  // Like a read that waits for the disk in Kafka, this is no part of the fetch's own wait.
+  after_disk(services, fetch->context(), operation.disk_fetch(),
+             [&services, fetch, wait_ms = request.max_wait_ms](std::optional<DiskFetch::Results> results) {
+               if (!results) return fetch->send();
+               fetch->operation().take(*std::move(results));
+               fetch->serve_again();
+               if (fetch->operation().awaits_disk()) return fetch->send();
+               send_when_complete(services, fetch, wait_ms);
+             });
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 
 #include "broker/handlers/records/partition_lookup.h"
 #include "broker/handlers/records/replica_selector.h"
+#include "broker/io/cached_reads.h"
 #include "broker/metadata/config/topic_config.h"
 #include "broker/metadata/image/image_store.h"
 #include "broker/replication/tiered_log.h"
@@ -15,6 +16,24 @@
 namespace millrace::server {
 
 using protocol::ErrorCode;
+
+DiskFetch::Results DiskFetch::operator()() const {
+  const TimePoint until = clock->now() + kTimeMax;
+  const size_t bytes_max = std::min(kBytesMax, static_cast<size_t>(std::max<int64_t>(limits.bytes_max, 0)));
+  Results results;
+  size_t bytes = 0;
+  for (const Read& one : reads) {
+    if (bytes != 0 && (bytes >= bytes_max || clock->now() >= until)) break;
+    Result<replication::FetchResult> result = one.partition->fetch(
+        one.from, std::min(one.limit, bytes_max - bytes), one.at_least_one && bytes == 0, limits.isolation, one.epoch,
+        copied_bytes_max - std::min(bytes, copied_bytes_max), limits.whom);
+    if (result) bytes += result->read.size_bytes();
+    if (const auto* range = result ? std::get_if<SourceRange>(&result->read.data) : nullptr)
+      static_cast<void>(io::wait_unlocked([range] { return range->expect_cached(); }).has_value());
+    results.emplace_back(one.item, std::move(result));
+  }
+  return results;
+}
 
 FetchOperation::FetchOperation(const Services& services, Access access, FetchLimits limits, std::string listener,
                                std::vector<FetchTarget> targets)
@@ -31,14 +50,15 @@ void FetchOperation::serve() {
   bool at_least_one = true;
   for (FetchItem& item : items_) {
     const size_t limit = std::min(left, static_cast<size_t>(std::max(item.target.bytes_max, 0)));
-    if (!is_unchanged(item, limit, at_least_one)) read(item, limit, at_least_one);
+    const bool is_loaded = std::exchange(item.is_loaded, false) && (item.bytes() <= limit || at_least_one);
+    if (!is_loaded && !is_unchanged(item, limit, at_least_one)) read(item, limit, at_least_one);
     left -= std::min(left, item.bytes());
     if (item.bytes() > 0 && item.result.read.has_record) at_least_one = false;
   }
 }
 
 bool FetchOperation::is_unchanged(const FetchItem& item, size_t limit, bool at_least_one) const {
-  if (!item.was_read || item.error != ErrorCode::none || item.awaited) return false;
+  if (!item.was_read || item.error != ErrorCode::none || item.awaited || item.uncached) return false;
   if (item.partition->version().changes != item.result.version.changes) return false;
   const replication::PartitionOffsets& offsets = item.result.offsets;
   const Offset below =
@@ -56,6 +76,7 @@ void FetchOperation::read(FetchItem& item, size_t limit, bool at_least_one) {
   item.diverging = {};
   item.preferred = kNoBroker;
   item.awaited.reset();
+  item.uncached.reset();
   if (item.partition == nullptr) {
     PartitionLookup found =
         find_partition(services_, access_, Operation::read, target.topic->name, target.topic->id, target.partition);
@@ -70,9 +91,22 @@ void FetchOperation::read(FetchItem& item, size_t limit, bool at_least_one) {
   item.error = redirect(item);
   if (item.error == ErrorCode::none && !item.is_redirected()) item.error = for_client(item, check_history(item));
   if (item.error != ErrorCode::none || item.is_redirected() || item.is_diverging()) return;
-  Result<replication::FetchResult> result =
-      item.partition->fetch(target.offset, limit, at_least_one, limits_.isolation, target.current_epoch,
-                            kCopiedBytesMax - copied_bytes_, limits_.whom);
+  take(item, read_cached(item, target.offset));
+}
+
+// After a miss, the result has the offsets but no records.
+Result<replication::FetchResult> FetchOperation::read_cached(FetchItem& item, Offset from) {
+  const auto fetch = [&](size_t limit, bool at_least_one) {
+    return item.partition->fetch(from, limit, at_least_one, limits_.isolation, item.target.current_epoch,
+                                 kCopiedBytesMax - copied_bytes_, limits_.whom);
+  };
+  Result<replication::FetchResult> result = io::if_cached([&] { return fetch(item.limit, item.at_least_one); });
+  if (result || result.error().code != Errc::not_cached) return result;
+  item.uncached = from;
+  return fetch(0, false);
+}
+
+void FetchOperation::take(FetchItem& item, Result<replication::FetchResult> result) {
   if (!result) {
     item.error = for_client(item, to_error_code(result.error().code));
     return;
@@ -81,7 +115,7 @@ void FetchOperation::read(FetchItem& item, size_t limit, bool at_least_one) {
   if (result->is_stale && limits_.names_rack) item.error = ErrorCode::not_leader_or_follower;
   item.result = std::move(*result);
   if (const auto* copied = std::get_if<Bytes>(&item.result.read.data)) copied_bytes_ += copied->size();
-  if (target.offset >= item.result.offsets.local_start) return;
+  if (item.target.offset >= item.result.offsets.local_start || item.result.read.size_bytes() != 0) return;
   if (const Status read = read_remote(item); !read) item.error = to_error_code(read.error().code);
 }
 
@@ -108,17 +142,41 @@ Status FetchOperation::read_remote(FetchItem& item) {
     item.result.read = std::move(found->read);
     item.result.aborted = std::move(found->aborted);
     remote_bytes_ += item.result.read.size_bytes();
+    item.partition->count_remote_read(item.result.read.size_bytes());
     if (item.result.read.has_record || found->end <= from) return ok();
     from = found->end;  // Compaction has left no record here.
   }
-  Result<replication::FetchResult> local = item.partition->fetch(from, item.limit, item.at_least_one, limits_.isolation,
-                                                                 item.target.current_epoch, 0, limits_.whom);
-  if (local && local->read.size_bytes() != 0) item.result = *std::move(local);
+  Result<replication::FetchResult> local = read_cached(item, from);
+  if (local && local->read.size_bytes() != 0) take(item, std::move(local));
   return ok();
 }
 
 bool FetchOperation::awaits_bucket() const {
   return std::any_of(items_.begin(), items_.end(), [](const FetchItem& item) { return item.awaited.has_value(); });
+}
+
+bool FetchOperation::awaits_disk() const {
+  return std::any_of(items_.begin(), items_.end(), [](const FetchItem& item) { return item.uncached.has_value(); });
+}
+
+DiskFetch FetchOperation::disk_fetch() const {
+  DiskFetch fetch{services_.clock, limits_, kCopiedBytesMax - copied_bytes_};
+  for (size_t i = 0; i < items_.size(); ++i) {
+    const FetchItem& item = items_[i];
+    if (!item.uncached) continue;
+    fetch.reads.push_back(
+        {i, item.partition, *item.uncached, item.target.current_epoch, item.limit, item.at_least_one});
+  }
+  return fetch;
+}
+
+void FetchOperation::take(DiskFetch::Results results) {
+  for (auto& [index, result] : results) {
+    FetchItem& item = items_[index];
+    item.uncached.reset();
+    item.is_loaded = true;
+    take(item, std::move(result));
+  }
 }
 
 // A client without a rack takes the broker that it asks for the leader, perhaps because of old metadata. It would take

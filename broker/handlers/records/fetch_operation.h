@@ -39,6 +39,9 @@ struct FetchItem {
   // Set while the records are being downloaded from the bucket. The ID is zero if this broker's metadata lacks them.
   std::optional<std::pair<metadata::RemoteLogId, Offset>> awaited;
 
+  std::optional<Offset> uncached;  // where a read has missed the page cache
+  bool is_loaded = false;          // `result` comes from a disk thread, and serve() has not seen it yet
+
   bool is_diverging() const { return diverging.epoch != kNoLeaderEpoch; }
   bool is_redirected() const { return preferred != kNoBroker; }
   size_t bytes() const { return error == protocol::ErrorCode::none ? result.read.size_bytes() : 0; }
@@ -55,6 +58,30 @@ struct FetchItem {
   bool was_read = false;
   size_t limit = 0;
   bool at_least_one = false;
+};
+
+// The reads of a fetch that have missed the page cache, for a disk thread.
+struct DiskFetch {
+  struct Read {
+    size_t item = 0;
+    std::shared_ptr<replication::Partition> partition;
+    Offset from;
+    LeaderEpoch epoch;
+    size_t limit = 0;
+    bool at_least_one = false;
+  };
+  using Results = std::vector<std::pair<size_t, Result<replication::FetchResult>>>;  // with the item's index
+
+  // Once it has records, it leaves the rest to the next fetch after these, so that readers take turns at the disk.
+  static constexpr size_t kBytesMax = 4 << 20;
+  static constexpr std::chrono::milliseconds kTimeMax{100};
+
+  Results operator()() const;
+
+  const Clock* clock = nullptr;
+  FetchLimits limits;
+  size_t copied_bytes_max = 0;
+  std::vector<Read> reads{};
 };
 
 // The partitions of a fetch. Reads them once at first, and once more, where they have changed, when there is enough to
@@ -78,6 +105,11 @@ class FetchOperation {
   // counters only.
   bool is_ready() const;
   bool awaits_bucket() const;
+  // serve() never waits for the disk, but leaves such partitions empty. Pass the results of disk_fetch() to take(),
+  // and then call serve() again.
+  bool awaits_disk() const;
+  DiskFetch disk_fetch() const;
+  void take(DiskFetch::Results results);
   std::vector<WatchKey> keys() const;
 
   const std::vector<FetchItem>& items() const { return items_; }
@@ -85,6 +117,8 @@ class FetchOperation {
 
  private:
   void read(FetchItem& item, size_t limit, bool at_least_one);
+  Result<replication::FetchResult> read_cached(FetchItem& item, Offset from);
+  void take(FetchItem& item, Result<replication::FetchResult> result);
   Status read_remote(FetchItem& item);
   protocol::ErrorCode check_history(FetchItem& item) const;
   protocol::ErrorCode for_client(const FetchItem& item, protocol::ErrorCode error) const;

@@ -3,9 +3,12 @@
 #include "broker/protocol/messages/list_offsets.h"
 
 #include <set>
+#include <tuple>
 #include <utility>
+#include <vector>
 
 #include "broker/handlers/handlers.h"
+#include "broker/handlers/records/disk_wait.h"
 #include "broker/handlers/records/partition_lookup.h"
 #include "broker/handlers/records/remote_searches.h"
 #include "broker/handlers/rights.h"
@@ -89,6 +92,44 @@ bool depends_on_end(int64_t timestamp, const Offered& found) {
   return special == SpecialTime::latest || special == SpecialTime::max_timestamp;
 }
 
+// The search in the local log of one partition.
+struct Search {
+  RemoteSearches::Search place;
+  std::shared_ptr<replication::Partition> partition;
+  int64_t timestamp = 0;
+  IsolationLevel isolation{};
+  LeaderEpoch epoch;
+  bool is_behind = false;
+  Found offset = Offered();
+
+  Status run() {
+    is_behind = partition->lags_behind_predecessor();  // checked before reading the offset, because this state ends
+    offset = find_offset(*partition, timestamp, isolation, epoch);
+    return ok();
+  }
+
+  void answer(const Services& services, int16_t version, RemoteSearches& remote, ListOffsetsResponse& response) {
+    if (offset && (timestamp >= 0 || timestamp == static_cast<int64_t>(SpecialTime::max_timestamp))) {
+      const Status added =
+          remote.add_if_needed(services, *partition, place, timestamp >= 0 ? std::optional(timestamp) : std::nullopt,
+                               offset->value_or(storage::TimestampOffset()).timestamp);
+      if (!added) offset = added.error();
+    }
+    auto& answer = response.topics[place.topic].partitions[place.partition];
+    answer.error_code = protocol::wire(ErrorCode::none);
+    if (!offset) {
+      answer.error_code = protocol::wire(to_error_code(offset.error().code));
+    } else if (is_behind && depends_on_end(timestamp, *offset)) {
+      answer.error_code = protocol::wire(version >= kFirstNotAvailableVersion ? ErrorCode::offset_not_available
+                                                                              : ErrorCode::leader_not_available);
+    } else if (offset->has_value()) {
+      answer.timestamp = (*offset)->timestamp;
+      answer.offset = (*offset)->offset.value();
+      answer.leader_epoch = (*offset)->leader_epoch.value();
+    }
+  }
+};
+
 void handle_list_offsets(Services& services, RequestContext context, ListOffsetsRequest request,
                          Reply<ListOffsetsResponse> reply) {
   const IsolationLevel isolation =
@@ -106,6 +147,7 @@ void handle_list_offsets(Services& services, RequestContext context, ListOffsets
   const Access access(services, context);
   ListOffsetsResponse response;
   RemoteSearches remote;
+  std::vector<Search> uncached;
   for (const auto& topic : request.topics) {
     auto& topic_answer = response.topics.emplace_back();
     topic_answer.name = topic.name;
@@ -130,30 +172,36 @@ void handle_list_offsets(Services& services, RequestContext context, ListOffsets
         answer.error_code = protocol::wire(found.error);
         continue;
       }
-      const bool behind =
-          found.partition->lags_behind_predecessor();  // checked before reading the offset, because this state ends
-      Found offset = find_offset(*found.partition, asked.timestamp, isolation, LeaderEpoch{asked.current_leader_epoch});
-      if (offset && (asked.timestamp >= 0 || asked.timestamp == static_cast<int64_t>(SpecialTime::max_timestamp))) {
-        const Status added = remote.add_if_needed(services, *found.partition,
-                                                  {response.topics.size() - 1, topic_answer.partitions.size() - 1},
-                                                  asked.timestamp >= 0 ? std::optional(asked.timestamp) : std::nullopt,
-                                                  offset->value_or(storage::TimestampOffset()).timestamp);
-        if (!added) offset = added.error();
-      }
-      if (!offset) {
-        answer.error_code = protocol::wire(to_error_code(offset.error().code));
-      } else if (behind && depends_on_end(asked.timestamp, *offset)) {
-        answer.error_code =
-            protocol::wire(context.version >= kFirstNotAvailableVersion ? ErrorCode::offset_not_available
-                                                                        : ErrorCode::leader_not_available);
-      } else if (offset->has_value()) {
-        answer.timestamp = (*offset)->timestamp;
-        answer.offset = (*offset)->offset.value();
-        answer.leader_epoch = (*offset)->leader_epoch.value();
+      Search search{.place = {response.topics.size() - 1, topic_answer.partitions.size() - 1},
+                    .partition = found.partition,
+                    .timestamp = asked.timestamp,
+                    .isolation = isolation,
+                    .epoch = LeaderEpoch{asked.current_leader_epoch}};
+      if (io::if_cached([&] { return search.run(); })) {
+        search.answer(services, context.version, remote, response);
+      } else {
+        answer.error_code = protocol::wire(ErrorCode::request_timed_out);
+        uncached.push_back(std::move(search));
       }
     }
   }
-  remote.finish(services, context.loop(), request.timeout_ms, std::move(response), std::move(reply));
+  if (uncached.empty())
+    return remote.finish(services, context.loop(), request.timeout_ms, std::move(response), std::move(reply));
+  const auto search_all = [searches = std::move(uncached)] {
+    std::vector<Search> done = searches;
+    for (Search& search : done) static_cast<void>(search.run().has_value());
+    return done;
+  };
+  const auto rest = std::make_shared<std::tuple<RemoteSearches, ListOffsetsResponse, Reply<ListOffsetsResponse>>>(
+      std::move(remote), std::move(response), std::move(reply));
+  after_disk(services, context, search_all,
+             [&services, context, rest, timeout_ms = request.timeout_ms](std::optional<std::vector<Search>> done) {
+               auto& [searches, answers, sender] = *rest;
+               if (done) {
+                 for (Search& search : *done) search.answer(services, context.version, searches, answers);
+               }
+               searches.finish(services, context.loop(), timeout_ms, std::move(answers), std::move(sender));
+             });
 }
 
 }  // namespace

@@ -200,13 +200,46 @@ void PartitionHost::State::load(PartitionIndex index, uint64_t ticket) {
   const bool is_cut_off = partition && partition->is_cut_off();
   coordinator->let_wait(index, !is_cut_off);
   if (is_cut_off) return;
-  std::unique_ptr<HostedCoordinator::State> replayed = coordinator->new_state();
-  const Result<Offset> next = partition
-                                  ? replay(*partition, epoch, *replayed)
-                                  : Result<Offset>(Error{Errc::not_found, "the log of the partition is not open"});
-  // Uncommitted records are not a failure and must not lengthen the reload pause. reload() continues when they are
-  // committed.
-  if (!next && next.error().code == Errc::timed_out) return;
+  const auto read = std::make_shared<Replayed>(Replayed{partition, epoch, coordinator->new_state()});
+  const Result<replication::PartitionOffsets> offsets =
+      partition ? partition->offsets(epoch) : Error{Errc::not_found, "the log of the partition is not open"};
+  if (!offsets) {
+    read->next = offsets.error();
+  } else if (offsets->high_watermark != offsets->log_end) {
+    return;  // Uncommitted records are not a failure. reload() continues when they are committed.
+  } else if (offsets->log_start == offsets->log_end) {
+    read->next = offsets->log_end;
+  } else {
+    return replay_on_disk_thread(index, ticket, read);
+  }
+  end_load(index, ticket, *read);
+}
+
+void PartitionHost::State::replay_on_disk_thread(PartitionIndex index, uint64_t ticket,
+                                                 const std::shared_ptr<Replayed>& read) {
+  {
+    MutexLock lock(mutex);
+    auto at = led.find(index);
+    if (at == led.end() || at->second.load != ticket || std::exchange(at->second.replaying, ticket) == ticket) return;
+  }
+  options.partitions->disk_threads().post([weak = weak_from_this(), loop = options.loop, index, ticket, read] {
+    if (const std::shared_ptr<State> self = weak.lock(); !self || !self->is_current(index, ticket)) return;
+    read->next = replay(*read->partition, read->epoch, *read->state);
+    loop->post([weak, index, ticket, read] {
+      if (const std::shared_ptr<State> self = weak.lock()) self->end_load(index, ticket, *read);
+    });
+  });
+}
+
+void PartitionHost::State::end_load(PartitionIndex index, uint64_t ticket, Replayed& read) {
+  {
+    MutexLock lock(mutex);
+    auto at = led.find(index);
+    if (stopped || at == led.end() || at->second.load != ticket) return;
+    at->second.replaying = 0;
+  }
+  auto& [partition, epoch, replayed, next] = read;
+  if (!next && next.error().code == Errc::timed_out) return load(index, ticket);  // records were appended meanwhile
   if (!next) {
     kPartitionHostLog.warn("a coordinator's partition cannot be loaded yet",
                            {{"topic", options.topic}, {"partition", index}, {"error", next.error().to_string()}});

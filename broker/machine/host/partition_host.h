@@ -52,7 +52,7 @@ struct PartitionHostOptions {
   std::string_view topic;  // a constant
   Clock* clock = nullptr;
   replication::PartitionManager* partitions = nullptr;
-  io::EventLoop* loop = nullptr;  // loads partitions and runs the coordinator's timers
+  io::EventLoop* loop = nullptr;  // runs the coordinator's timers
   BrokerId self;
   std::function<bool()> knows_leaders;  // see control::LeaderKnowledge; empty: always
 };
@@ -83,11 +83,18 @@ class PartitionHost {
     std::shared_ptr<replication::Partition> partition;
     std::shared_ptr<PartitionLogWriter> writer;  // set once loaded
     uint64_t load = 0;                           // number of the current load; a later load invalidates it
+    uint64_t replaying = 0;                      // number of the load that is reading the log
     bool waits_for_progress = false;             // load again after the partition's next progress
     // Pauses before the partition is loaded again after a failure. They grow, because a load reads the whole log. The
     // cause may pass (a running flush, a full disk) or last until a restart (a failed log).
     Backoff reload_backoff{std::chrono::milliseconds(200), std::chrono::seconds(10)};
     TimePoint failed_at{};
+  };
+  struct Replayed {
+    std::shared_ptr<replication::Partition> partition;
+    LeaderEpoch epoch;
+    std::unique_ptr<HostedCoordinator::State> state;
+    Result<Offset> next = kNoOffset;
   };
   // Shared with tasks on the loop, which may run after stop().
   struct State : std::enable_shared_from_this<State>, Timers {
@@ -102,6 +109,8 @@ class PartitionHost {
     void lead(PartitionIndex index, LeaderEpoch epoch);
     void let_go(PartitionIndex index, const Error& why);
     void load(PartitionIndex index, uint64_t ticket);
+    void replay_on_disk_thread(PartitionIndex index, uint64_t ticket, const std::shared_ptr<Replayed>& read);
+    void end_load(PartitionIndex index, uint64_t ticket, Replayed& read);
     void reload_later(PartitionIndex index);
     void reload(PartitionIndex index);
     bool is_current(PartitionIndex index, uint64_t ticket);

@@ -45,7 +45,8 @@ Task<Result<ReadResponse>> read_copy(const Context& context, ReadRequest request
     if (request.from < offsets.log_start || request.from >= offsets.high_watermark) co_return response;
     Result<Bytes> batches = Errc::would_block;
     if (request.from >= offsets.local_start) {
-      batches = log.read(state.leader_epoch, request.from, kReadBytesMax);
+      const auto read = [&] { return log.read(state.leader_epoch, request.from, kReadBytesMax); };
+      batches = co_await io::when_cached(context.partitions->disk_threads(), *context.loop, read);
     } else if (remote && context.remote_reader != nullptr && remote->start <= request.from &&
                request.from < remote->end()) {
       const storage::ReadLimits limits{.below = offsets.local_start, .bytes_max = kReadBytesMax, .at_least_one = true};

@@ -25,15 +25,26 @@ PartitionCopy::PartitionCopy(const Context& context, std::shared_ptr<replication
       log_(*partition_),
       source_id_(entry.source_id),
       source_{entry.name, partition_->id().partition},
-      complete_ms_(kNoTimestamp),
+      complete_ms_(entry.complete_ms),
       needed_since_ms_(entry.complete_ms),
-      contact_ms_(kNoTimestamp) {
-  const Result<State> state = log_.state();
-  const Result<Bytes> last =
-      state ? log_.read(state->leader_epoch, state->offsets.log_end.previous(), 1) : state.error();
-  if (last && !last->empty())
-    complete_ms_ = std::min(protocol::BatchHeader::decode(last->data()).max_timestamp, context_.clock->wall_ms());
-  if (complete_ms_ < 0) complete_ms_ = entry.complete_ms;
+      contact_ms_(entry.complete_ms) {
+  if (const Result<State> state = log_.state()) recall_last_batch(*state);
+}
+
+// Fails with would_block, and pauses the copy, until the page cache has the batch.
+Result<Bytes> PartitionCopy::read_batch(LeaderEpoch epoch, Offset at) {
+  constexpr Duration kLoadPause = std::chrono::milliseconds(20);
+  Result<Bytes> batch = reads_.attempt(&context_.partitions->disk_threads(), [&] { return log_.read(epoch, at, 1); });
+  if (is_loading(batch)) resumes_at_ = std::max(resumes_at_, context_.clock->now() + kLoadPause);
+  return batch;
+}
+
+void PartitionCopy::recall_last_batch(const State& state) {
+  const Result<Bytes> last = read_batch(state.leader_epoch, state.offsets.log_end.previous());
+  awaits_last_batch_ = is_loading(last);
+  if (!last || last->empty()) return;
+  const Timestamp time = std::min(protocol::BatchHeader::decode(last->data()).max_timestamp, context_.clock->wall_ms());
+  if (time >= 0) complete_ms_ = time;
   contact_ms_ = needed_since_ms_ = std::max(needed_since_ms_, complete_ms_);
 }
 
@@ -115,6 +126,8 @@ std::optional<replication::CopyState> PartitionCopy::prepare() {
   if (!state) fail(state.error());
   if (!state || (phase_ != Phase::checking && phase_ != Phase::fetching)) return std::nullopt;
   if (state->leader_epoch != epoch_) phase_ = Phase::checking;
+  if (awaits_last_batch_) recall_last_batch(*state);
+  if (awaits_last_batch_) return std::nullopt;
   epoch_ = state->leader_epoch;
   // Followers that are slower than the source would leave the in-sync set.
   const bool is_ahead = state->uncommitted_bytes > std::max(kUncommittedBytesMin, last_bytes_);
@@ -128,11 +141,12 @@ std::optional<replication::CopyState> PartitionCopy::prepare() {
   return std::nullopt;
 }
 
-bool PartitionCopy::has_records(Offset from, const State& state) const {
+Result<bool> PartitionCopy::has_records(Offset from, const State& state) {
   constexpr int kBatchesMax = 1000;
   from = std::max(from, state.offsets.log_start);
   for (int i = 0; from < state.offsets.log_end; ++i) {
-    const Result<Bytes> batch = log_.read(epoch_, from, 1);
+    const Result<Bytes> batch = read_batch(epoch_, from);
+    if (is_loading(batch)) return batch.error();
     if (!batch || batch->empty() || i == kBatchesMax) return true;
     const auto header = protocol::BatchHeader::decode(batch->data());
     if (header.record_count != 0) return true;
@@ -171,7 +185,9 @@ void PartitionCopy::check(const Bounds& bounds) {
       agreed = std::min(agreed, std::max(log_.end_of_epoch(told.epoch), state->offsets.log_start));
   }
   // Batches without records fill the gaps of compaction, and their epochs may be too low.
-  if (is_cut_short || has_records(agreed, *state)) {
+  const Result<bool> has_diverged = is_cut_short ? true : has_records(agreed, *state);
+  if (!has_diverged) return;  // The check is repeated.
+  if (*has_diverged) {
     diverge(agreed);
     return;
   }

@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 
+#include "broker/io/polled_reads.h"
 #include "broker/mirror/source/source.h"
 #include "broker/protocol/messages/fetch.h"
 #include "broker/replication/mirrored_log.h"
@@ -76,7 +77,10 @@ class PartitionCopy {
   Status check_gap(const State& state, Offset end);
   Status check_transactions(const State& state, size_t more_bytes);
   bool has_leapt(const State& before) const;
-  bool has_records(Offset from, const State& state) const;
+  Result<Bytes> read_batch(LeaderEpoch epoch, Offset at);
+  static bool is_loading(const Result<Bytes>& read) { return !read && read.error().code == Errc::would_block; }
+  void recall_last_batch(const State& state);
+  Result<bool> has_records(Offset from, const State& state);
   Error diverge(Offset at);
   void note_producer(const protocol::BatchHeader& header);
   void follow_start();
@@ -126,6 +130,8 @@ class PartitionCopy {
   Offset skipped_from_ = kNoOffset;
   int64_t skipped_ = 0;
   std::map<ProducerId, Timestamp> producers_;
+  io::PolledReads reads_;
+  bool awaits_last_batch_ = false;  // complete_ms_ lacks its time
 };
 
 }  // namespace millrace::mirror

@@ -17,8 +17,9 @@ replication::IsolationLevel isolation_of(bool committed) {
 
 }  // namespace
 
-PartitionSource::PartitionSource(std::shared_ptr<replication::Partition> partition, tiering::RemoteReader* remote)
-    : partition_(std::move(partition)), remote_(remote), epoch_(partition_->leader_epoch()) {}
+PartitionSource::PartitionSource(std::shared_ptr<replication::Partition> partition, tiering::RemoteReader* remote,
+                                 io::DiskThreads* disk)
+    : partition_(std::move(partition)), remote_(remote), disk_(disk), epoch_(partition_->leader_epoch()) {}
 
 bool PartitionSource::is_leading() { return bounds(/*committed=*/false).has_value(); }
 
@@ -35,6 +36,10 @@ Result<LogBounds> PartitionSource::bounds(bool committed) {
 }
 
 Result<LogRead> PartitionSource::read(Offset from, size_t bytes_max, bool committed) {
+  return reads_.attempt(disk_, [&] { return read_log(from, bytes_max, committed); });
+}
+
+Result<LogRead> PartitionSource::read_log(Offset from, size_t bytes_max, bool committed) {
   TRY_ASSIGN(replication::FetchResult found, partition_->fetch(from, bytes_max, true, isolation_of(committed), epoch_));
   if (from < found.offsets.local_start) {
     if (remote_ == nullptr) return Errc::io;
@@ -42,6 +47,7 @@ Result<LogRead> PartitionSource::read(Offset from, size_t bytes_max, bool commit
     if (log == nullptr || from < log->start || from >= log->end()) return Errc::would_block;
     const storage::ReadLimits limits{.below = found.offsets.local_start, .bytes_max = bytes_max, .at_least_one = true};
     TRY_ASSIGN(tiering::RemoteRead remote, remote_->read(*log, from, limits));
+    partition_->count_remote_read(remote.read.size_bytes());
     found.read = std::move(remote.read);
     if (committed) found.aborted = std::move(remote.aborted);
   }
@@ -73,10 +79,21 @@ void PartitionSource::find_start(const ShareConfig& config, Offset latest, const
   if (config.reset == ShareConfig::Reset::latest) return done(latest);
 
   const Timestamp time = std::max<Timestamp>(clock.wall_ms() - config.reset_duration_ms, 0);
-  const auto local = partition_->find_by_timestamp(time, isolation_of(config.reads_committed), epoch_);
-  if (!local) return done(local.error());
-  const Offset start = *local ? (*local)->offset : log->readable;
-  // This follows the local search, so that an eviction in between hides no record.
+  const auto search = [this, time, isolation = isolation_of(config.reads_committed)] {
+    return partition_->find_by_timestamp(time, isolation, epoch_);
+  };
+  const auto go_on = [this, time, end = log->readable, &clock, done](const auto& local) {
+    if (!local) return done(local.error());
+    search_bucket(time, *local ? (*local)->offset : end, clock, done);
+  };
+  const auto cached = io::if_cached(search);
+  if (cached || cached.error().code != Errc::not_cached) return go_on(cached);
+  disk_->post([search, go_on] { go_on(search()); });
+}
+
+// This follows the local search, which has found `start`, so that an eviction in between hides no record.
+void PartitionSource::search_bucket(Timestamp time, Offset start, const Clock& clock,
+                                    const std::function<void(Result<Offset>)>& done) {
   const Result<replication::PartitionOffsets> offsets = partition_->offsets(epoch_);
   if (!offsets) return done(offsets.error());
   if (offsets->log_start == offsets->local_start) return done(start);

@@ -33,7 +33,7 @@ ShareError error_for_client(Errc error) {
 Queue::Queue(QueueContext& context, coordinator::SharePartitionId id, std::shared_ptr<replication::Partition> partition,
              std::shared_ptr<const ShareConfig> config, std::shared_ptr<ShareCounters> counters)
     : context_(context),
-      source_(std::move(partition), context.services.remote_reader),
+      source_(std::move(partition), context.services.remote_reader, context.services.disk),
       store_(context.route, std::move(id), [this] { return waits_for_coordinator(); }),
       counters_(std::move(counters)),
       newest_config_(config),
@@ -66,7 +66,22 @@ void Queue::set_latest(std::optional<Offset> latest) {
   latest_ = latest;
 }
 
+void Queue::on_records_loaded() {
+  {
+    const MutexLock lock(mutex_);
+    if (std::exchange(dead_letters_await_records_, false)) retry_dead_letters_at_ = {};
+  }
+  ++version_;
+  context_.services.purgatory->wake(server::watch_key(version_key()));
+  start_dead_letters();
+}
+
 void Queue::start(const Queue* predecessor) {
+  source_.on_loaded([weak = weak_from_this(), &loop = context_.loop] {
+    loop.post([weak] {
+      if (const std::shared_ptr<Queue> self = weak.lock()) self->on_records_loaded();
+    });
+  });
   // A follower knows the leader's epoch too, and would take the state away from it.
   const Result<LogBounds> log = source_.bounds(config()->reads_committed);
   if (!log) return close(kNotLeader);
@@ -358,7 +373,9 @@ void Queue::end_write(GroupErrc error, Progress written) {
 uint64_t Queue::unfetched_bytes() {
   const MutexLock lock(mutex_);
   if (share_ && share_->waiting() > 0) return INT32_MAX;  // These can become due at any time.
-  const Result<storage::Backlog> backlog = share_ ? partition().backlog(share_->next_to_fetch()) : Errc::would_block;
+  if (!share_) return INT32_MAX;
+  const Offset next = share_->next_to_fetch();
+  const Result<storage::Backlog> backlog = io::if_cached([&] { return partition().backlog(next); });
   return backlog ? backlog->bytes : INT32_MAX;  // The fetch goes on, and finds the cause.
 }
 

@@ -121,6 +121,7 @@ class Queue : public std::enable_shared_from_this<Queue> {
   void warn(std::string_view message, const std::string& reason);
 
   // queue_dead_letters.cc
+  void on_records_loaded() EXCLUDES(mutex_);
   void start_dead_letters() EXCLUDES(mutex_);
   void send_dead_letters(const std::vector<DeadRecord>& records, bool may_copy);
   void end_dead_letters(const Result<size_t>& count) EXCLUDES(mutex_);
@@ -147,6 +148,7 @@ class Queue : public std::enable_shared_from_this<Queue> {
   int64_t counted_waiting_ GUARDED_BY(mutex_) = 0;  // its share of QueueContext::waiting
   // These count dead records since the load: those whose failure is committed, and those that have their letter.
   size_t dead_committed_ GUARDED_BY(mutex_) = 0, dead_finished_ GUARDED_BY(mutex_) = 0;
+  bool dead_letters_await_records_ GUARDED_BY(mutex_) = false;
   bool is_sending_dead_letters_ GUARDED_BY(mutex_) = false;
   TimePoint retry_dead_letters_at_ GUARDED_BY(mutex_){}, used_at_ GUARDED_BY(mutex_), verified_at_ GUARDED_BY(mutex_);
 };

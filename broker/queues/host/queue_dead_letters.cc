@@ -76,6 +76,7 @@ void Queue::end_dead_letters(const Result<size_t>& count) {
       needs_wake_ = true;
     } else {
       retry_dead_letters_at_ = now().monotonic + kRetryDelay;
+      dead_letters_await_records_ = count.error().code == Errc::would_block;
     }
   }
   if (count) return flush();

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/replication/logger.h"
+#include "broker/replication/tiered_log.h"
 
 namespace millrace::replication {
 
@@ -97,7 +98,7 @@ void LeaderLink::receive(const Subscribe& subscribe) {
       continue;
     }
     const auto feed = std::make_shared<Feed>(partition, peer_->broker, entry.number, queue_, pulse_);
-    FeedStart start = partition->begin_feed(feed, entry, peer_->broker_epoch);
+    FeedStart start = begin_feed(feed, entry);
     if (start.answer && start.answer->action == Correction::Action::skip) {
       if (history_bytes + link_->unsent_bytes() >= kLinkWindowBytes / 2) {
         refusal.entries.push_back({entry.number, Refusal::Reason::overloaded});
@@ -115,6 +116,16 @@ void LeaderLink::receive(const Subscribe& subscribe) {
   }
   if (!answer.entries.empty()) link_->send(std::move(answer));
   if (!refusal.entries.empty()) link_->send(std::move(refusal));
+}
+
+// After a miss in the page cache, the partition refuses the subscription, and the follower soon repeats it.
+FeedStart LeaderLink::begin_feed(const FeedPointer& feed, const Subscribe::Entry& entry) {
+  io::ReadScope scope(io::ReadScope::Kind::cached_only);
+  FeedStart start = feed->partition->begin_feed(feed, entry, peer_->broker_epoch);
+  io::DiskThreads& disk = context_.partitions.disk_threads();
+  if (scope.miss() && !disk.is_full())
+    disk.post([partition = feed->partition, entry] { partition->tier().prepare_skip(entry); });
+  return start;
 }
 
 void LeaderLink::receive(const Unsubscribe& unsubscribe) {
@@ -242,7 +253,7 @@ LeaderLink::Line& LeaderLink::line_of(Feed::Line kind) {
 }
 
 void LeaderLink::line_up(const FeedPointer& feed) {
-  if (feed->turn != Feed::Turn::none) return;
+  if (feed->turn != Feed::Turn::none || feed->is_loading) return;
   feed->turn = Feed::Turn::queued;
   if (!feed->reads_log) return tail_.feeds.push_back(feed);
   // A replica that is in sync is neither paced nor throttled, even if it reads from the log: others wait for it.

@@ -62,6 +62,7 @@ class LeaderLink final : public PeerLinkEvents {
 
   void receive(const Hello& hello);
   void receive(const Subscribe& subscribe);
+  FeedStart begin_feed(const FeedPointer& feed, const Subscribe::Entry& entry);
   void receive(const Unsubscribe& unsubscribe);
   void receive(const Ack& ack);
   void receive(const Ping&) { link_->send(Pong{}); }
@@ -92,6 +93,7 @@ class LeaderLink final : public PeerLinkEvents {
   enum class Filled : uint8_t { added, nothing, message_full };
   Filled fill(const FeedPointer& feed, Line& line, Data& message, size_t& bytes, size_t bytes_max);
   Result<FeedData> take(Feed& feed, Line& line, size_t bytes_max, bool at_least_one);
+  void load(const FeedPointer& feed);
   void pay_pace(Feed& feed, const Line& line, const FeedData& taken, size_t bytes);
   void pump_later(Duration delay);
   void tell_progress_later(const FeedPointer& feed);

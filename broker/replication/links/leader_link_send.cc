@@ -107,6 +107,8 @@ LeaderLink::Filled LeaderLink::fill(const FeedPointer& feed, Line& line, Data& m
       }
       feed->reads_log = true;
       line_up(feed);
+    } else if (taken.error().code == Errc::not_cached) {
+      load(feed);
     } else if (taken.error().code == Errc::not_leader) {
       refuse(feed, Refusal::Reason::fenced_epoch);
     } else if (taken.error().code == Errc::offset_out_of_range) {
@@ -169,7 +171,9 @@ void LeaderLink::pay_pace(Feed& feed, const Line& line, const FeedData& taken, s
 }
 
 Result<FeedData> LeaderLink::take(Feed& feed, Line& line, size_t bytes_max, bool at_least_one) {
-  TRY_ASSIGN(FeedData data, feed.partition->take(feed, bytes_max, at_least_one, line.kind));
+  auto taken = feed.reads.attempt([&] { return feed.partition->take(feed, bytes_max, at_least_one, line.kind); });
+  if (!taken) return Errc::not_cached;
+  TRY_ASSIGN(FeedData data, *std::move(taken));
   if (!data.stored) return data;
   TRY_ASSIGN(Bytes bytes, storage::load(*data.stored));
   if (bytes.empty()) return data;
@@ -177,6 +181,19 @@ Result<FeedData> LeaderLink::take(Feed& feed, Line& line, size_t bytes_max, bool
   TRY_ASSIGN(data.end, feed.partition->feed_took(feed, bytes.view(), data.stored->first));
   data.batches.push_back(std::move(bytes));
   return data;
+}
+
+void LeaderLink::load(const FeedPointer& feed) {
+  feed->is_loading = true;
+  context_.partitions.disk_threads().post([&loop = loop_, weak = std::weak_ptr(feed), load = feed->reads.take_load()] {
+    if (!weak.expired()) load();
+    loop.post([weak] {
+      const FeedPointer loaded = weak.lock();
+      if (loaded == nullptr || loaded->has_ended()) return;  // The link may be gone.
+      loaded->is_loading = false;
+      if (loaded->queue->push(loaded)) loaded->queue->wake();
+    });
+  });
 }
 
 void LeaderLink::tell_progress_later(const FeedPointer& feed) {

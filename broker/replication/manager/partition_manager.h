@@ -8,6 +8,7 @@
 
 #include "broker/base/clock.h"
 #include "broker/base/result.h"
+#include "broker/io/disk_threads.h"
 #include "broker/io/event_loop.h"
 #include "broker/io/file_system.h"
 #include "broker/io/random.h"
@@ -27,7 +28,7 @@ namespace millrace::replication {
 struct PartitionManagerOptions {
   io::FileSystem* fs = nullptr;
   Clock* clock = nullptr;
-  io::EventLoop* background = nullptr;  // runs retention, compaction, deletion and checkpoints, with their I/O
+  io::EventLoop* background = nullptr;  // runs timers, deletion and checkpoints
   io::Random* random = nullptr;         // for the keys of the hash that compaction uses
   storage::LogDir* dir = nullptr;
   storage::Flusher* flusher = nullptr;
@@ -41,6 +42,7 @@ struct PartitionManagerOptions {
   metadata::GoneReplicas gone;    // deleted replicas: open() removes their logs
   size_t threads = 2;             // open and close logs, at start-up and at the end; 1: only the caller's thread
   io::OpenVolume open_volume{};   // may be empty
+  io::DiskThreads* disk = &io::DiskThreads::none();  // run retention and compaction
 };
 
 // A partition that this broker leads, although it could not open the log.
@@ -73,6 +75,7 @@ class PartitionManager {
   std::shared_ptr<Partition> find(std::string_view topic, PartitionIndex partition) const;
   std::shared_ptr<Partition> find(const Uuid& topic_id, PartitionIndex partition) const;
   size_t open_count() const;
+  io::DiskThreads& disk_threads() const;                // for all reads of the logs that the page cache cannot serve
   std::vector<std::shared_ptr<Partition>> all() const;  // sorted by topic and partition
 
   // Makes the partitions here, their logs, configuration and leadership equal to `image`. If a log cannot be opened,
@@ -92,8 +95,8 @@ class PartitionManager {
   // Starts retention, compaction, checkpoints and removal of deleted logs on the background loop.
   void start();
   // Stops background work, flushes all logs and writes the marker of a clean stop with the epoch of this broker's
-  // registration (-1: none). The background loop must no longer run the manager's tasks: call this after the loop has
-  // stopped, or on its thread. Appends then fail with unknown_topic_or_partition.
+  // registration (-1: none). The background loop and the disk threads must no longer run the manager's tasks: call this
+  // after they have stopped. Appends then fail with unknown_topic_or_partition.
   // Without `is_clean`, it writes no such marker.
   Status close(int64_t broker_epoch = -1, bool is_clean = true);
 

@@ -1,4 +1,4 @@
-// PartitionManager: work on the background loop.
+// PartitionManager: work in the background.
 
 #include <algorithm>
 #include <utility>
@@ -33,8 +33,17 @@ void PartitionManager::start() {
   });
 }
 
+io::DiskThreads& PartitionManager::disk_threads() const { return *state_->options.disk; }
+
+void PartitionManager::State::run_on_disk_thread(Duration delay, std::function<void()> task) {
+  options.background->post([this, delay, task = std::move(task)] {
+    if (delay == Duration{}) return options.disk->post(task);
+    options.background->run_after(delay, [this, task] { options.disk->post(task); });
+  });
+}
+
 void PartitionManager::State::schedule_retention() {
-  options.background->run_after(interval(options, kRetentionCheckIntervalMs), [this] {
+  run_on_disk_thread(interval(options, kRetentionCheckIntervalMs), [this] {
     enforce_retention();
     measure_strays();
     schedule_retention();

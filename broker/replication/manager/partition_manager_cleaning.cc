@@ -1,4 +1,4 @@
-// PartitionManager: compacts one log at a time, in steps, so that other work can use the background loop between them.
+// PartitionManager: compacts one log at a time, in steps, one after the other on the disk threads.
 
 #include <algorithm>
 #include <utility>
@@ -33,7 +33,7 @@ void CleanerPace::set(const metadata::ClusterImage& image, const metadata::Broke
 
 void PartitionManager::State::schedule_cleaning() {
   if (!config_bool(*options.config.static_values, kCleanerEnable)) return;
-  options.background->run_after(std::chrono::milliseconds(cleaner_pace.backoff_ms), [this] { begin_cleaning(); });
+  run_on_disk_thread(std::chrono::milliseconds(cleaner_pace.backoff_ms), [this] { begin_cleaning(); });
 }
 
 // Compacts the log with the largest dirty share, as Kafka does.
@@ -77,8 +77,7 @@ void PartitionManager::State::clean_some() {
   const double seconds = owed / cleaner_pace.bytes_per_second;
   const Duration pause = std::chrono::duration_cast<Duration>(
       std::chrono::duration<double>(std::min(seconds, std::chrono::duration<double>(kPauseMax).count())));
-  if (pause == Duration{}) return options.background->post([this] { clean_some(); });
-  options.background->run_after(pause, [this] { clean_some(); });
+  run_on_disk_thread(pause, [this] { clean_some(); });
 }
 
 Status PartitionManager::State::step_cleaning(bool& done) {
@@ -118,7 +117,7 @@ void PartitionManager::State::end_cleaning(const Status& outcome) {
     }
     static_cast<void>(write_cleaner_offsets().has_value());
     // Another log may be due.
-    return options.background->post([this] {
+    return run_on_disk_thread({}, [this] {
       if (!stopping) begin_cleaning();
     });
   }

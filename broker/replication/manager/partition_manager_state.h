@@ -84,7 +84,7 @@ struct Cleaning {
   uint64_t paid_bytes = 0;  // bytes of its work that already count towards the rate
 };
 
-// Pace of compaction, from the newest image. The background loop reads it.
+// Pace of compaction, from the newest image. The disk threads read it.
 struct CleanerPace {
   std::atomic<int64_t> backoff_ms{0};
   std::atomic<int64_t> map_bytes{0};
@@ -186,7 +186,8 @@ struct PartitionManager::State {
   Status write_cleaner_offsets() EXCLUDES(checkpoint_mutex);
   Status write_high_watermarks() EXCLUDES(checkpoint_mutex);
   void remove_later(std::vector<std::string> paths, int64_t delay_ms);  // any thread
-  // On the background loop.
+  void run_on_disk_thread(Duration delay, std::function<void()> task);  // any thread
+  // On the background loop, but retention and measure_strays() also on a disk thread.
   void schedule_retention();
   void watch_reserve();
   bool is_opening_due();
@@ -201,7 +202,7 @@ struct PartitionManager::State {
   void remove_left_over();
   void measure_strays();
 
-  // partition_manager_cleaning.cc; called on the background loop.
+  // partition_manager_cleaning.cc; called on the disk threads, one at a time.
   void schedule_cleaning();
   void begin_cleaning();
   void clean_some();

@@ -72,7 +72,12 @@ bool Leader::is_current(const Led& led) const {
          !led.partition->lags_behind_predecessor();
 }
 
-Result<Chunk> Leader::read(const Position& from) const {
+Task<Result<Chunk>> Leader::read(const Position& from) const {
+  return io::when_cached(context_.services->partitions->disk_threads(), *context_.loop,
+                         [this, from] { return read_chunk(from); });
+}
+
+Result<Chunk> Leader::read_chunk(const Position& from) const {
   TRY_ASSIGN(const Led led, find());
   replication::Partition& partition = *led.partition;
   const LeaderEpoch epoch = partition.leader_epoch();

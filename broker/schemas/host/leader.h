@@ -23,7 +23,7 @@ class Leader {
   Leader(const Context& context, LocalCopy& copy)
       : context_(context), copy_(copy), turn_(*context.loop, *context.services->clock) {}
 
-  Result<Chunk> read(const Position& from) const;
+  Task<Result<Chunk>> read(const Position& from) const;
   // Succeeds if no other broker had become the leader before this call.
   Task<Status> confirm(bool only_if_writable);
   Task<Outcome> change(Forwarded forwarded);
@@ -52,6 +52,7 @@ class Leader {
   };
 
   Result<Led> find() const;
+  Result<Chunk> read_chunk(const Position& from) const;
   bool is_current(const Led& led) const;
   Completion<Done> wait_until(const Led& led, std::function<bool()> is_ready, TimePoint deadline) const;
   // Appends at `at`, or anywhere for kNoOffset, and waits for the commit. Only after outcome_unknown may the records

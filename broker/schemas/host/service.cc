@@ -110,7 +110,7 @@ Task<Result<Bytes>> Service::ask(std::optional<BrokerId> to, Step step, Bytes bo
 
 Task<Result<Chunk>> Service::read(Position from) {
   const std::optional<BrokerId> to = find_leader();
-  if (to == context_.services->broker->self) co_return leader.read(from);
+  if (to == context_.services->broker->self) co_return co_await leader.read(from);
   Task<Result<Bytes>> asking = ask(to, to ? Step::read : Step::check_absence, encode_value(from), kStepTimeout);
   CO_TRY_ASSIGN(const Bytes response, co_await asking);
   if (to) co_return decode_value<Chunk>(response.view());
@@ -269,7 +269,7 @@ Task<Result<Bytes>> Service::take_step(Step step, Bytes body) {
   Status outcome = Errc::unsupported_version;
   if (step == Step::read) {
     CO_TRY_ASSIGN(const Position from, decode_value<Position>(body.view()));
-    CO_TRY_ASSIGN(const Chunk chunk, leader.read(from));
+    CO_TRY_ASSIGN(const Chunk chunk, co_await leader.read(from));
     co_return encode_value(chunk);
   } else if (step == Step::change) {
     CO_TRY_ASSIGN(Forwarded forwarded, decode_value<Forwarded>(body.view()));

@@ -23,6 +23,7 @@ class DiskReserve::ReservedFile final : public io::File {
   Result<size_t> read_at(uint64_t position, std::span<std::byte> into) const override {
     return file_->read_at(position, into);
   }
+  Status expect_cached(uint64_t position, uint64_t size) const override { return file_->expect_cached(position, size); }
   int native_fd() const override { return file_->native_fd(); }
   Status write_at(uint64_t position, std::span<const BytesView> pieces) override {
     uint64_t bytes = 0;

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "broker/io/cached_reads.h"
 #include "broker/storage/disk/text_lines.h"
 #include "broker/storage/log/log_state.h"
 #include "broker/storage/logger.h"
@@ -141,6 +142,7 @@ Status Log::State::load_epochs() {
 }
 
 Result<std::unique_ptr<Log>> Log::open(io::FileSystem& fs, LogOptions options) {
+  const io::WaitsForDisk waits;
   return with_space(options.reserve, DiskReserve::Part::half, kOpenBytes, [&] { return State::open(fs, options); });
 }
 

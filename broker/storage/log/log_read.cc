@@ -2,6 +2,7 @@
 #include <array>
 #include <limits>
 
+#include "broker/io/cached_reads.h"
 #include "broker/storage/log/log_state.h"
 #include "broker/storage/logger.h"
 
@@ -121,6 +122,7 @@ Result<Log::State::Start> Log::State::locate_record(const Start& first, Offset f
 void Log::distrust(Offset at) {
   Segment& segment = *state_->segments[state_->segment_of(at)];
   if (at < segment.base() || at >= segment.end()) return;
+  const io::WaitsForDisk waits;  // The damage must be noted now.
   const auto location = segment.locate(at);
   // If the headers are damaged too, the position is unknown. Then distrusts the whole segment.
   if (segment.distrust(location ? location->position : 0)) state_->metrics.corrupt_batches.add();
@@ -169,6 +171,8 @@ Result<ReadInfo> Log::read(Offset from, const ReadLimits& limits) {
       read.has_record = found;
     }
   }
+  const SourceRange* const range = std::get_if<SourceRange>(&read.data);
+  if (range != nullptr && limits.copied_bytes_max == SIZE_MAX) TRY(range->expect_cached());
   state.metrics.read_bytes.add(read.size_bytes());
   return read;
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/io/cached_reads.h"
 #include "broker/storage/log/log_state.h"
 
 namespace millrace::storage {
@@ -9,6 +10,7 @@ namespace millrace::storage {
 // Reads the producers from the log again after ends of transactions were truncated: the transactions are open again.
 Status Log::State::read_ends_again() {
   if (!has_lost_ends) return ok();
+  const io::WaitsForDisk waits;  // It completes a truncation.
   Status read = load_producers(false);
   if (!read && !is_shortage(read.error().code)) go_offline("could not read the transactions of a log", read.error());
   if (read) has_lost_ends = false;

@@ -55,6 +55,7 @@ Result<std::vector<AbortedTransaction>> AbortedTransactions::in(const ReadInfo& 
     source = std::make_shared<BytesSource>(*bytes);
   } else {
     const SourceRange& range = std::get<SourceRange>(read.data);
+    TRY(range.expect_cached());
     source = range.source;
     position = range.position;
   }

@@ -64,6 +64,7 @@ Status TimeIndex::append(Timestamp timestamp, Offset offset) {
   std::array<std::byte, kEntryBytes> entry;
   store_big_endian(entry.data(), timestamp);
   store_big_endian(entry.data() + 8, static_cast<int32_t>(offset.value() - base_.value()));
+  last_ = decode(entry.data());  // The entry stays pending after an error.
   return IndexFile::append(entry);
 }
 
@@ -80,8 +81,15 @@ Result<std::optional<TimeIndex::Entry>> TimeIndex::find_offset(Offset offset) {
 }
 
 Result<std::optional<TimeIndex::Entry>> TimeIndex::last() {
+  if (last_) return last_;
   TRY_ASSIGN(const uint64_t total, count());
-  return at_end_of(total);
+  TRY_ASSIGN(last_, at_end_of(total));
+  return last_;
+}
+
+Status TimeIndex::truncate(uint64_t count) {
+  last_.reset();
+  return IndexFile::truncate(count);
 }
 
 Status TimeIndex::truncate_to(Offset end) {

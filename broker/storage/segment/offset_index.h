@@ -54,14 +54,16 @@ class TimeIndex : public IndexFile {
   // Returns the last entry that is not later than `time`.
   Result<std::optional<Entry>> find(Timestamp time);
   Result<std::optional<Entry>> find_offset(Offset offset);  // the last entry at or before `offset`
-  Result<std::optional<Entry>> last();
-  Status truncate_to(Offset end);  // drops the entries at or after `end`
+  Result<std::optional<Entry>> last();                      // remembered, so that appends read nothing
+  Status truncate_to(Offset end);                           // drops the entries at or after `end`
+  Status truncate(uint64_t count);
 
  private:
   Result<std::optional<Entry>> at_end_of(uint64_t prefix);
   Entry decode(const std::byte* at) const;
 
   const Offset base_;
+  std::optional<Entry> last_;
 };
 
 }  // namespace millrace::storage

@@ -94,6 +94,7 @@ Result<Segment::Verified> Segment::verify(uint64_t from, uint64_t to, Offset at)
     if (start <= from && to <= end) return Verified{to};
   }
   TRY_ASSIGN(const auto file, log_.open());
+  TRY(file->expect_cached(from, to - from));
   BatchScanner scanner(*file, from, to, at, BatchScanner::kLargeChunkBytes);
   while (true) {
     TRY_ASSIGN(const auto found, scanner.next(Verify::crc));

@@ -102,8 +102,9 @@ Status Segment::rebuild_indexes() {
   const uint64_t size = size_;
   const Offset end = end_;
   const auto verified = verified_;
-  TRY(clear_indexes());
   TRY_ASSIGN(const auto file, log_.open());
+  TRY(file->expect_cached(0, size));
+  TRY(clear_indexes());
   BatchScanner scanner(*file, 0, size, base_, BatchScanner::kLargeChunkBytes);
   size_ = 0;
   Status outcome = ok();
@@ -115,6 +116,7 @@ Status Segment::rebuild_indexes() {
         bytes_since_index_ = std::numeric_limits<uint32_t>::max();  // adds an index entry after the damage
         continue;
       }
+      if (!more) found = more.error();
     }
     if (!found || *found != Found::batch) {
       if (!found) outcome = std::move(found).error();
