@@ -14,7 +14,8 @@ The parts start, memory, latency, throughput, image, cluster, partitions, upkeep
 parts transactions, overhead, joining and tls also start Apache Kafka and measure both. A reaction that takes longer than
 its limit fails the run. The part scaling runs only if --only names it; it takes half an hour on Kubernetes.
 
-Three more parts run only if --only names them. failover times the steps after kill -9 or a hang of a leader. threads
+Four more parts run only if --only names them. replays measures other clients while a limited disk is busy, beside Apache
+Kafka; it needs root and cgroup v1, and its rows are slow reads, small cache and slow writes. failover times the steps after kill -9 or a hang of a leader. threads
 shows how CPU time is spread over a broker's threads, in a single round. uring compares epoll with io_uring in a minimal
 server.
 
@@ -62,7 +63,7 @@ import sys
 import time
 
 from tests.bench import (beside_kafka, clusters, costs, curves, delays, encrypted, failover, image, mirrors, partitions, queues, reactions,
-                         scaling, threads, upkeep, uring, versus)
+                         replays, scaling, threads, upkeep, uring, versus)
 from tests.containers import engine
 from tests.support import harness
 from tests.bench.programs import cpu_seconds, load, resident_mib
@@ -302,9 +303,10 @@ def main():
     failed_over = failover.measured(arguments.only.split(","), arguments.rounds)
     spread = threads.measured(arguments.only.split(","), arguments.threads, arguments.work)
     floors = uring.measured(arguments.only.split(","), arguments.rounds)
+    replayed = replays.measured(arguments.only.split(","), arguments.rounds, arguments.work)
     figures = {}
     for rows in itertools.chain(scaled, measured(arguments), measured_image(arguments), measured_clusters(arguments), many, disturbed, reacted, compared, with_tls,
-                                failed_over, spread, floors):
+                                failed_over, spread, floors, replayed):
         for name, value in rows.items():
             figures.setdefault(name, []).append(value)
     width = max(map(len, figures), default=0)
