@@ -35,7 +35,7 @@ Task<Result<RoundResponse>> Agent::serve(Step step, RoundRequest request) {
   }
   const std::shared_ptr<Work> work = work_;
   if (work == nullptr || work->request.round != round || (!work->is_prepared && step != Step::prepare) ||
-      (work->uploading && step != Step::upload)) {
+      (work->uploading && step != Step::upload) || (work->running_cuts != 0 && step == Step::upload)) {
     co_return Error{Errc::conflict, "it has restarted, or another controller has contacted it"};
   }
   if (step == Step::prepare) {
@@ -44,7 +44,9 @@ Task<Result<RoundResponse>> Agent::serve(Step step, RoundRequest request) {
   } else if (step == Step::hold) {
     co_await hold(*work);
   } else if (step == Step::cut_offsets || step == Step::cut_records) {
-    cut(*work, step == Step::cut_offsets, request);
+    ++work->running_cuts;
+    co_await cut(*work, step == Step::cut_offsets, request);
+    --work->running_cuts;
   } else if (step == Step::release) {
     for (const auto& gate : work->gates) {
       if (!gate->release(round))
@@ -163,14 +165,15 @@ Task<Done> Agent::hold(Work& work) {
   co_return {};
 }
 
-void Agent::cut(Work& work, bool of_offsets, const RoundRequest& request) {
+Task<Done> Agent::cut(Work& work, bool of_offsets, const RoundRequest& request) {
   for (PartitionPlan& plan : work.plans) {
     if (plan.partition->is_internal() != of_offsets) continue;
     if (!request.partitions.empty() && !request.partitions.contains(plan.id)) continue;
-    const Status extended = io::if_cached([&] { return plan.extend(); });
+    const Status extended = co_await context_.when_cached([&] { return plan.extend(); });
     if (!extended) note(work, plan.id, message_of(extended.error()));
     plan.load_small_ranges(work.memory_budget);
   }
+  co_return {};
 }
 
 // Packs come first and large archives last, so that a partition with a backlog does not delay the others.

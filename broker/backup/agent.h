@@ -29,6 +29,7 @@ class Agent {
     RoundResponse response;
     size_t memory_budget = 16 << 20;
     bool is_prepared = false;
+    int running_cuts = 0;
     std::optional<Status> uploaded;
     std::optional<Task<Done>> uploading;
   };
@@ -52,9 +53,9 @@ class Agent {
   void find_gates(Work& work);
   // Closes the gates, and waits until no commit marker is under way. They open again after kHoldMax at the latest.
   Task<Done> hold(Work& work);
-  // Extends the plans of __consumer_offsets, or all others, to their high watermarks. It does not wait.
+  // Extends the plans of __consumer_offsets, or all others, to their high watermarks. It waits only for the disk.
   // A request that names partitions applies only to those.
-  void cut(Work& work, bool of_offsets, const RoundRequest& request);
+  Task<Done> cut(Work& work, bool of_offsets, const RoundRequest& request);
   // Waits for all puts, and sets `uploaded`. If that is a success, the bucket has all that the response names.
   Task<Done> upload(Work& work);
   // Begins at most one rewrite, preferably of an archive that has deleted keys.

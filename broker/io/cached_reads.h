@@ -4,12 +4,14 @@
 // If that lacks something, the operation fails with not_cached, a thread that may wait loads the missing bytes, and
 // the operation runs again. Design: docs/internals/storage.md.
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <optional>
 #include <string_view>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 #include "broker/base/result.h"
 
@@ -71,24 +73,26 @@ class CachedReads {
       ReadScope scope(ReadScope::Kind::cached_only);
       auto result = operation();
       if (!scope.miss()) {
-        misses_ = 0;
+        missed_.clear();
         return result;
       }
-      if ((misses_ == 0 || scope.miss()->key != miss_.key) && ++misses_ <= kMissesMax) {
-        miss_ = *std::move(scope.miss());
+      if (missed_.size() < kMissesMax &&
+          std::find(missed_.begin(), missed_.end(), scope.miss()->key) == missed_.end()) {
+        missed_.push_back(scope.miss()->key);
+        load_ = std::move(scope.miss()->load);
         return std::nullopt;
       }
     }
-    misses_ = 0;
+    missed_ = {};
     const WaitsForDisk waits;
     return operation();
   }
-  std::function<void()> take_load() { return std::exchange(miss_.load, nullptr); }
+  std::function<void()> take_load() { return std::exchange(load_, nullptr); }
 
  private:
-  static constexpr uint32_t kMissesMax = 1 << 14;  // a search by time misses a few times in each segment
-  CacheMiss miss_;
-  uint32_t misses_ = 0;  // in a row
+  static constexpr size_t kMissesMax = 1 << 14;  // a search by time misses a few times in each segment
+  std::vector<uint64_t> missed_;                 // the keys since the last success
+  std::function<void()> load_;
 };
 
 // The following functions take an operation that returns a Result.

@@ -27,7 +27,7 @@ class PolledReads {
       state_->is_loading = true;
       load = state_->reads.take_load();
     }
-    threads->post([weak = std::weak_ptr(state_), load = std::move(load)] {
+    threads->post(DiskThreads::Queue::requests, [weak = std::weak_ptr(state_), load = std::move(load)] {
       const std::shared_ptr<State> state = weak.lock();
       if (state == nullptr) return;
       load();

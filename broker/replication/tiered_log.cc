@@ -112,6 +112,7 @@ Status TieredLog::maintain(std::optional<uint64_t> bytes, std::vector<std::strin
   TRY(check());
   storage::Log& log = partition_.log();
   Status rolled = log.roll_for_tiering();  // its failure must not keep a full disk from being freed
+  TRY(io::ReadScope::check());             // The next attempt would evict `bytes` again.
   if (log.durably_sealed_to() < log.segment_start(log.log_end())) partition_.plan_flush(lock, true);
   if (!has_remote()) return rolled;
   TRY(take_remote_start(lock, removed));
@@ -207,11 +208,14 @@ Status TieredLog::resume_leading(const TierState& state) {
 }
 
 void TieredLog::prepare_skip(const Subscribe::Entry& entry) {
-  static_cast<void>(io::wait_unlocked([&]() -> Status {
-                      PartitionAccess::Lock lock(partition_);
-                      if (partition_.is_open()) TRY(offer_skip(entry));
-                      return ok();
-                    }).has_value());
+  const auto offer = [&]() -> Status {
+    PartitionAccess::Lock lock(partition_);
+    if (partition_.is_open()) TRY(offer_skip(entry));
+    return ok();
+  };
+  static_cast<void>(io::wait_unlocked(offer).has_value());
+  PartitionAccess::Lock lock(partition_);
+  has_prepared_skip_ = true;
 }
 
 // The follower continues at the start of a segment, because the log has a producer snapshot there. While the bucket
@@ -225,6 +229,8 @@ Result<std::optional<Correction::Entry>> TieredLog::offer_skip(const Subscribe::
   Offset at = log.segment_start(std::min(uploaded_to, partition_.high_watermark()));
   if (has_remote() && metadata::is_damaged(remote_.get())) at = std::min(at, log.local_start());
   if (at <= entry.log_end || at <= log.log_start()) return skip;
+  std::optional<io::WaitsForDisk> waits;  // An unreadable block would otherwise keep the follower out for ever.
+  if (std::exchange(has_prepared_skip_, false)) waits.emplace();
   if (entry.log_end >= log.local_start() && entry.last_epoch != kNoLeaderEpoch) {
     const uint64_t lacking = log.backlog(entry.log_end, at).value_or({}).bytes;
     TRY(io::ReadScope::check());

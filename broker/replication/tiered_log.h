@@ -98,6 +98,7 @@ class TieredLog {
 
   PartitionAccess partition_;
   metadata::RemoteLogPointer remote_ GUARDED_BY(partition_.mutex());
+  bool has_prepared_skip_ GUARDED_BY(partition_.mutex()) = false;
   uint64_t uploaded_bytes_ GUARDED_BY(partition_.mutex()) = 0;  // from the last state()
   bool is_behind_bucket_ GUARDED_BY(partition_.mutex()) = false;
   bool awaits_resume_ GUARDED_BY(partition_.mutex()) = false;  // between continue_from_bucket() and resume_leading()

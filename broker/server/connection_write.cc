@@ -167,15 +167,16 @@ void Connection::send_collected() {
 void Connection::load_records() {
   if (shared_.disk->is_full()) return close(CloseReason::error, "too many reads are waiting for the disk");
   waits_for_disk_ = true;
-  shared_.disk->post([weak = weak_from_this(), &loop = reactor_.loop(), load = reads_.take_load()] {
-    if (!weak.expired()) load();
-    loop.post([weak] {
-      const std::shared_ptr<Connection> self = weak.lock();
-      if (self == nullptr) return;
-      self->waits_for_disk_ = false;
-      self->after_progress();
-    });
-  });
+  shared_.disk->post(io::DiskThreads::Queue::requests,
+                     [weak = weak_from_this(), &loop = reactor_.loop(), load = reads_.take_load()] {
+                       if (!weak.expired()) load();
+                       loop.post([weak] {
+                         const std::shared_ptr<Connection> self = weak.lock();
+                         if (self == nullptr) return;
+                         self->waits_for_disk_ = false;
+                         self->after_progress();
+                       });
+                     });
 }
 
 // If a connection is closed with unread input, TCP discards sent data that the client has not received yet. So this

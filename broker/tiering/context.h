@@ -43,7 +43,7 @@ struct Context {
   }
   template <class Work>
   auto on_disk_thread(Work work) const {
-    return io::on_disk_thread(partitions->disk_threads(), *uploads, std::move(work));
+    return io::on_disk_thread(partitions->disk_threads(), io::DiskThreads::Queue::uploads, *uploads, std::move(work));
   }
   Duration duration(const ConfigKey& key) const { return std::chrono::milliseconds(setting(key)); }
 };

@@ -72,15 +72,18 @@ double TieredStorage::share_to_evict() const {
 }
 
 Task<Done> TieredStorage::maintain(replication::Partition& partition, const TierState& state, double share) {
-  const auto led = led_.find(state.remote.id);
-  const bool may_be_last_copy =
-      led != led_.end() && (led->second.damaged_steps != 0 || led->second.damaged_to > state.local_start);
-  std::optional<uint64_t> bytes;
-  if (identity_.allows_eviction() && !may_be_last_copy) {
-    bytes = static_cast<uint64_t>(share * static_cast<double>(state.sizes.uploaded));
-  }
   std::vector<std::string> removed;
-  const Status kept = co_await context_.when_cached([&] { return partition.tier().maintain(bytes, removed); });
+  // Each attempt decides anew, because damage may be found in between.
+  const Status kept = co_await context_.when_cached([&] {
+    const auto led = led_.find(state.remote.id);
+    const bool may_be_last_copy =
+        led != led_.end() && (led->second.damaged_steps != 0 || led->second.damaged_to > state.local_start);
+    std::optional<uint64_t> bytes;
+    if (identity_.allows_eviction() && !may_be_last_copy) {
+      bytes = static_cast<uint64_t>(share * static_cast<double>(state.sizes.uploaded));
+    }
+    return partition.tier().maintain(bytes, removed);
+  });
   if (!kept) {
     kLog.debug("could not apply local retention",
                {{"log", partition_name(partition)}, {"error", kept.error().to_string()}});

@@ -73,7 +73,7 @@ NodeLoop* BrokerRun::new_loop() {
   return loops_.emplace_back(std::make_unique<NodeLoop>(world_.scheduler, *machine_.clock, machine_.around)).get();
 }
 
-void BrokerRun::post(std::function<void()> task) {
+void BrokerRun::post(Queue /*queue*/, std::function<void()> task) {
   NodeLoop* const thread = disk_threads_[world_.random.below(disk_threads_.size())];
   const std::chrono::microseconds delay(world_.random.below(world_.random.chance(20) ? 50'000 : 500));
   thread->post([thread, delay, task = std::move(task)] { thread->run_after(delay, task); });

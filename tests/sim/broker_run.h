@@ -75,7 +75,7 @@ class BrokerRun : private io::DiskThreads {
   void set_bucket_outage(bool outage) { world_.bucket->set_outage(*store_, outage); }
 
  private:
-  void post(std::function<void()> task) override;
+  void post(Queue queue, std::function<void()> task) override;
   NodeLoop* new_loop();
   void on_image(const metadata::ImagePointer& image);
   void on_serving();

@@ -67,7 +67,8 @@ struct Node::State {
       config.schemas ? std::min(open_files.connections / 4, kRegistryConnectionsMax) : 0;
   io::posix::RealClock clock;
   io::posix::KernelRandom random;
-  io::posix::ReplayCache replays{std::min(io::posix::usable_memory_bytes() / kReplayShare, kReplayBytesMax)};
+  io::posix::ReplayCache replays{
+      [] { return std::min(io::posix::usable_memory_bytes() / kReplayShare, kReplayBytesMax); }};
   io::posix::PosixFileSystem fs{replays};
   io::DiskThreadPool disk_threads{std::clamp<size_t>(static_cast<size_t>(2 * io::posix::usable_cpus()), 8, 32)};
   io::posix::EpollNetwork network;

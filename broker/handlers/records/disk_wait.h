@@ -30,13 +30,14 @@ void after_disk(Services& services, const RequestContext& context, Work work, Fi
   const auto job = std::make_shared<Job>(std::move(work));
   const WatchKey key = watch_key(job.get());
   if (!services.disk->is_full()) {
-    services.disk->post([weak = std::weak_ptr(job), purgatory = services.purgatory, key] {
-      const std::shared_ptr<Job> wanted = weak.lock();
-      if (wanted == nullptr) return;
-      wanted->outcome.emplace(wanted->work());
-      wanted->is_done = true;
-      purgatory->wake(key);
-    });
+    services.disk->post(io::DiskThreads::Queue::requests,
+                        [weak = std::weak_ptr(job), purgatory = services.purgatory, key] {
+                          const std::shared_ptr<Job> wanted = weak.lock();
+                          if (wanted == nullptr) return;
+                          wanted->outcome.emplace(wanted->work());
+                          wanted->is_done = true;
+                          purgatory->wake(key);
+                        });
   }
   services.purgatory->park({.loop = &context.loop(),
                             .ready = [job] { return job->is_done.load(); },

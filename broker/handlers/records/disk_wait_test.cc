@@ -76,7 +76,7 @@ class DiskWaitTest : public testing::DataPlaneTest, private io::DiskThreads {
   bool is_full_ = false;
 
  private:
-  void post(std::function<void()> task) override { tasks_.push_back(std::move(task)); }
+  void post(Queue /*queue*/, std::function<void()> task) override { tasks_.push_back(std::move(task)); }
   bool is_full() const override { return is_full_; }
 
   bool is_on_disk_thread_ = false;

@@ -187,9 +187,13 @@ void handle_list_offsets(Services& services, RequestContext context, ListOffsets
   }
   if (uncached.empty())
     return remote.finish(services, context.loop(), request.timeout_ms, std::move(response), std::move(reply));
-  const auto search_all = [searches = std::move(uncached)] {
-    std::vector<Search> done = searches;
-    for (Search& search : done) static_cast<void>(search.run().has_value());
+  const auto search_all = [searches = std::move(uncached), clock = services.clock,
+                           until = services.clock->now() + kDiskWaitMax / 2] {
+    std::vector<Search> done;
+    for (const Search& search : searches) {
+      if (!done.empty() && clock->now() >= until) break;  // The client asks again for the rest.
+      static_cast<void>(done.emplace_back(search).run().has_value());
+    }
     return done;
   };
   const auto rest = std::make_shared<std::tuple<RemoteSearches, ListOffsetsResponse, Reply<ListOffsetsResponse>>>(

@@ -2,10 +2,12 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <map>
 #include <memory>
 #include <span>
+#include <string>
 #include <utility>
 
 #include "broker/base/mutex.h"
@@ -14,7 +16,8 @@ namespace millrace::io::posix {
 
 // An open file's descriptor, which loads share with the file.
 struct SharedDescriptor {
-  explicit SharedDescriptor(int owned) : fd(owned) {}
+  SharedDescriptor(int owned, std::string opened_as)
+      : fd(owned), path(std::make_shared<std::string>(std::move(opened_as))) {}
   ~SharedDescriptor();
   SharedDescriptor(const SharedDescriptor&) = delete;
   SharedDescriptor& operator=(const SharedDescriptor&) = delete;
@@ -24,7 +27,10 @@ struct SharedDescriptor {
   bool is_cached(uint64_t position, uint64_t size);  // also true if the file system cannot tell
 
   const int fd;
-  std::atomic<bool> has_missed{false};  // some of its cached pages may still be on their way from the disk
+  const std::shared_ptr<const std::string> path;
+  // For some seconds after a miss, its cached pages may still be on their way from the disk. 0: they are not.
+  std::atomic<int64_t> loads_until{0};
+  std::atomic<uint64_t> small_load_end{0};  // shows whether small reads are sequential
   std::atomic<bool> cannot_tell{false};
 };
 
@@ -35,7 +41,8 @@ class ReplayCache {
  public:
   static constexpr uint64_t kBlockBytes = 256 << 10;
 
-  explicit ReplayCache(uint64_t bytes_max) : blocks_max_(bytes_max / kBlockBytes) {}
+  // It asks for its limit again from time to time, because a container's memory can be resized.
+  explicit ReplayCache(std::function<uint64_t()> bytes_max) : bytes_max_(std::move(bytes_max)) {}
 
   // Call before a read that waits. Starts to load its range, and more if the file is being read in order. Drops the
   // blocks beyond the limit that were asked for longest ago.
@@ -46,11 +53,14 @@ class ReplayCache {
   struct Block {
     Key key;
     std::weak_ptr<SharedDescriptor> file;
-    uint64_t asked_at = 0;  // the value of asked_
+    std::shared_ptr<const std::string> path;  // for when the file has been closed
+    uint64_t asked_at = 0;                    // the value of asked_
   };
+  static void drop(const Block& block);
   bool is_recent(const Key& key) const REQUIRES(mutex_);
 
-  const uint64_t blocks_max_;
+  const std::function<uint64_t()> bytes_max_;
+  std::atomic<uint64_t> blocks_max_{0}, loads_{0};
   Mutex mutex_;                                 // a leaf lock
   std::list<Block> blocks_ GUARDED_BY(mutex_);  // oldest first
   std::map<Key, std::list<Block>::iterator> places_ GUARDED_BY(mutex_);

@@ -39,7 +39,7 @@ class PageCacheTest : public testing::Test {
     return if_cached([&] { return file_->expect_cached(position, size); }).has_value();
   }
 
-  ReplayCache replays_{kReplayBytes};
+  ReplayCache replays_{[] { return kReplayBytes; }};
   PosixFileSystem fs_{replays_};
   std::string directory_;
   std::unique_ptr<File> file_;
@@ -80,6 +80,13 @@ TEST_F(PageCacheTest, a_replay_keeps_only_its_share_of_the_cache_and_the_end_of_
   for (uint64_t at = 0; at < kFileBytes; at += kMiB) ASSERT_EQ(file_->read_at(at, buffer_).value_or(0), kMiB);
   EXPECT_TRUE(is_cached(kFileBytes - 4 * kMiB, 4 * kMiB));
   for (uint64_t at = 0; at < kFileBytes - kReplayBytes; at += kMiB) EXPECT_FALSE(is_cached(at, kMiB)) << at;
+}
+
+TEST_F(PageCacheTest, the_pages_of_files_that_have_been_closed_are_dropped_too) {
+  evict(0, kFileBytes);
+  for (uint64_t at = 0; at < kFileBytes; at += kMiB)
+    ASSERT_TRUE(fs_.open(join_path(directory_, "log"), OpenMode::read).value()->read_at(at, buffer_));
+  for (uint64_t at = 0; at < kFileBytes - 2 * kReplayBytes; at += kMiB) EXPECT_FALSE(is_cached(at, kMiB)) << at;
 }
 
 }  // namespace

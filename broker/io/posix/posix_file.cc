@@ -57,7 +57,10 @@ void load_range(const std::shared_ptr<SharedDescriptor>& file, ReplayCache* repl
 class PosixFile final : public File {
  public:
   PosixFile(int fd, std::string path, ReplayCache* replays)
-      : shared_(std::make_shared<SharedDescriptor>(fd)), fd_(fd), path_(std::move(path)), replays_(replays) {
+      : shared_(std::make_shared<SharedDescriptor>(fd, std::move(path))),
+        fd_(fd),
+        path_(*shared_->path),
+        replays_(replays) {
     if (replays_ != nullptr) (void)::posix_fadvise(fd_, 0, 0, POSIX_FADV_RANDOM);
   }
 
@@ -154,8 +157,8 @@ class PosixFile final : public File {
   }
 
   const std::shared_ptr<SharedDescriptor> shared_;
-  const int fd_;  // of shared_
-  const std::string path_;
+  const int fd_;  // of shared_, like the path
+  const std::string& path_;
   ReplayCache* const replays_;
 };
 

@@ -62,22 +62,40 @@ TEST(DiskThreadPoolTest, a_slow_task_holds_up_no_other_and_none_begins_after_the
   std::latch both(3);
   std::atomic<int> ended{0};
   for (int i = 0; i < 2; ++i) {
-    pool.post([&] {
+    pool.post(DiskThreads::Queue::requests, [&] {
       both.arrive_and_wait();
       ++ended;
     });
   }
   both.arrive_and_wait();
   pool.stop();
-  pool.post([&] { ++ended; });
+  pool.post(DiskThreads::Queue::requests, [&] { ++ended; });
   EXPECT_EQ(ended, 2);
+}
+
+TEST(DiskThreadPoolTest, long_work_of_one_kind_leaves_threads_for_requests) {
+  constexpr int kLongTasks = 10;
+  DiskThreadPool pool(4);
+  std::latch served(1), ended(kLongTasks);
+  std::atomic<int> running{0};
+  for (int i = 0; i < kLongTasks; ++i) {
+    pool.post(DiskThreads::Queue::coordinators, [&] {
+      EXPECT_EQ(++running, 1);
+      served.wait();
+      --running;
+      ended.count_down();
+    });
+  }
+  pool.post(DiskThreads::Queue::requests, [&] { served.count_down(); });
+  ended.wait();
+  pool.stop();
 }
 
 TEST(DiskThreadPoolTest, it_is_full_while_too_many_tasks_wait) {
   DiskThreadPool pool(0);
-  for (size_t i = 1; i < DiskThreadPool::kWaitingMax; ++i) pool.post([] {});
+  for (size_t i = 1; i < DiskThreadPool::kWaitingMax; ++i) pool.post(DiskThreads::Queue::requests, [] {});
   EXPECT_FALSE(pool.is_full());
-  pool.post([] {});
+  pool.post(DiskThreads::Queue::requests, [] {});
   EXPECT_TRUE(pool.is_full());
 }
 

@@ -222,13 +222,14 @@ void PartitionHost::State::replay_on_disk_thread(PartitionIndex index, uint64_t 
     auto at = led.find(index);
     if (at == led.end() || at->second.load != ticket || std::exchange(at->second.replaying, ticket) == ticket) return;
   }
-  options.partitions->disk_threads().post([weak = weak_from_this(), loop = options.loop, index, ticket, read] {
-    if (const std::shared_ptr<State> self = weak.lock(); !self || !self->is_current(index, ticket)) return;
-    read->next = replay(*read->partition, read->epoch, *read->state);
-    loop->post([weak, index, ticket, read] {
-      if (const std::shared_ptr<State> self = weak.lock()) self->end_load(index, ticket, *read);
-    });
-  });
+  options.partitions->disk_threads().post(
+      io::DiskThreads::Queue::coordinators, [weak = weak_from_this(), loop = options.loop, index, ticket, read] {
+        if (const std::shared_ptr<State> self = weak.lock(); !self || !self->is_current(index, ticket)) return;
+        read->next = replay(*read->partition, read->epoch, *read->state);
+        loop->post([weak, index, ticket, read] {
+          if (const std::shared_ptr<State> self = weak.lock()) self->end_load(index, ticket, *read);
+        });
+      });
 }
 
 void PartitionHost::State::end_load(PartitionIndex index, uint64_t ticket, Replayed& read) {

@@ -3,8 +3,6 @@
 
 #include <algorithm>
 
-#include "broker/replication/manager/partition_manager.h"
-
 namespace millrace::mirror {
 namespace {
 
@@ -31,16 +29,8 @@ PartitionCopy::PartitionCopy(const Context& context, std::shared_ptr<replication
   if (const Result<State> state = log_.state()) recall_last_batch(*state);
 }
 
-// Fails with would_block, and pauses the copy, until the page cache has the batch.
-Result<Bytes> PartitionCopy::read_batch(LeaderEpoch epoch, Offset at) {
-  constexpr Duration kLoadPause = std::chrono::milliseconds(20);
-  Result<Bytes> batch = reads_.attempt(&context_.partitions->disk_threads(), [&] { return log_.read(epoch, at, 1); });
-  if (is_loading(batch)) resumes_at_ = std::max(resumes_at_, context_.clock->now() + kLoadPause);
-  return batch;
-}
-
 void PartitionCopy::recall_last_batch(const State& state) {
-  const Result<Bytes> last = read_batch(state.leader_epoch, state.offsets.log_end.previous());
+  const Result<Bytes> last = poll([&] { return log_.read(state.leader_epoch, state.offsets.log_end.previous(), 1); });
   awaits_last_batch_ = is_loading(last);
   if (!last || last->empty()) return;
   const Timestamp time = std::min(protocol::BatchHeader::decode(last->data()).max_timestamp, context_.clock->wall_ms());
@@ -141,12 +131,11 @@ std::optional<replication::CopyState> PartitionCopy::prepare() {
   return std::nullopt;
 }
 
-Result<bool> PartitionCopy::has_records(Offset from, const State& state) {
+bool PartitionCopy::has_records(Offset from, const State& state) const {
   constexpr int kBatchesMax = 1000;
   from = std::max(from, state.offsets.log_start);
   for (int i = 0; from < state.offsets.log_end; ++i) {
-    const Result<Bytes> batch = read_batch(epoch_, from);
-    if (is_loading(batch)) return batch.error();
+    const Result<Bytes> batch = log_.read(epoch_, from, 1);
     if (!batch || batch->empty() || i == kBatchesMax) return true;
     const auto header = protocol::BatchHeader::decode(batch->data());
     if (header.record_count != 0) return true;
@@ -185,7 +174,8 @@ void PartitionCopy::check(const Bounds& bounds) {
       agreed = std::min(agreed, std::max(log_.end_of_epoch(told.epoch), state->offsets.log_start));
   }
   // Batches without records fill the gaps of compaction, and their epochs may be too low.
-  const Result<bool> has_diverged = is_cut_short ? true : has_records(agreed, *state);
+  const Result<bool> has_diverged =
+      is_cut_short ? true : poll([&]() -> Result<bool> { return has_records(agreed, *state); });
   if (!has_diverged) return;  // The check is repeated.
   if (*has_diverged) {
     diverge(agreed);
@@ -247,6 +237,7 @@ void PartitionCopy::take_key_check(Offset gaps_to, const Result<std::optional<Of
 }
 
 void PartitionCopy::report(PartitionReport& into) {
+  if (const Result<State> state = awaits_last_batch_ ? log_.state() : Errc::not_found) recall_last_batch(*state);
   const Timestamp now = context_.clock->wall_ms();
   std::erase_if(producers_, [now](const auto& each) { return now - each.second > kProducerRememberedMs; });
   for (const auto& each : producers_) into.producers.push_back(each.first);

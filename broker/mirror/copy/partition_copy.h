@@ -7,6 +7,7 @@
 #include "broker/io/polled_reads.h"
 #include "broker/mirror/source/source.h"
 #include "broker/protocol/messages/fetch.h"
+#include "broker/replication/manager/partition_manager.h"
 #include "broker/replication/mirrored_log.h"
 
 namespace millrace::mirror {
@@ -77,10 +78,17 @@ class PartitionCopy {
   Status check_gap(const State& state, Offset end);
   Status check_transactions(const State& state, size_t more_bytes);
   bool has_leapt(const State& before) const;
-  Result<Bytes> read_batch(LeaderEpoch epoch, Offset at);
-  static bool is_loading(const Result<Bytes>& read) { return !read && read.error().code == Errc::would_block; }
+  // Fails with would_block, and pauses the copy, until the page cache has what `read` needs.
+  template <class Read>
+  auto poll(const Read& read) -> decltype(read()) {
+    constexpr Duration kLoadPause = std::chrono::milliseconds(20);
+    auto result = reads_.attempt(&context_.partitions->disk_threads(), read);
+    if (is_loading(result)) resumes_at_ = std::max(resumes_at_, context_.clock->now() + kLoadPause);
+    return result;
+  }
+  static bool is_loading(const auto& read) { return !read && read.error().code == Errc::would_block; }
   void recall_last_batch(const State& state);
-  Result<bool> has_records(Offset from, const State& state);
+  bool has_records(Offset from, const State& state) const;
   Error diverge(Offset at);
   void note_producer(const protocol::BatchHeader& header);
   void follow_start();

@@ -123,7 +123,7 @@ Result<bool> PartitionCopy::compare(const State& state, const BatchHeader& heade
   if (header.record_count == 0) return true;
   if (header.next_offset() <= end_) {
     if (header.next_offset() <= std::max(floor, state.offsets.cleaned_to)) return true;
-    Result<Bytes> read = read_batch(epoch_, std::max(header.base_offset, floor));
+    Result<Bytes> read = poll([&] { return log_.read(epoch_, std::max(header.base_offset, floor), 1); });
     if (is_loading(read)) return false;  // The batch is fetched again.
     TRY_ASSIGN(const Bytes stored, std::move(read));
     if (stored.empty()) return Errc::not_leader;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "broker/io/cached_reads.h"
+
 namespace millrace::objects {
 namespace {
 
@@ -104,6 +106,7 @@ Duration SimBucket::between(Duration min, Duration max) {
 }
 
 Result<Bytes> SimBucket::receive(const std::string& key, const Content& content) {
+  const io::WaitsForDisk waits;  // as the threads of a real store do
   Bytes bytes = Bytes::uninitialized(content.size());
   std::byte* end = bytes.mutable_data();
   TRY(for_each_chunk(content, [&end](BytesView chunk) {

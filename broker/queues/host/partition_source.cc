@@ -88,7 +88,7 @@ void PartitionSource::find_start(const ShareConfig& config, Offset latest, const
   };
   const auto cached = io::if_cached(search);
   if (cached || cached.error().code != Errc::not_cached) return go_on(cached);
-  disk_->post([search, go_on] { go_on(search()); });
+  disk_->post(io::DiskThreads::Queue::requests, [search, go_on] { go_on(search()); });
 }
 
 // This follows the local search, which has found `start`, so that an eviction in between hides no record.

@@ -124,7 +124,8 @@ FeedStart LeaderLink::begin_feed(const FeedPointer& feed, const Subscribe::Entry
   FeedStart start = feed->partition->begin_feed(feed, entry, peer_->broker_epoch);
   io::DiskThreads& disk = context_.partitions.disk_threads();
   if (scope.miss() && !disk.is_full())
-    disk.post([partition = feed->partition, entry] { partition->tier().prepare_skip(entry); });
+    disk.post(io::DiskThreads::Queue::replication,
+              [partition = feed->partition, entry] { partition->tier().prepare_skip(entry); });
   return start;
 }
 

@@ -185,15 +185,17 @@ Result<FeedData> LeaderLink::take(Feed& feed, Line& line, size_t bytes_max, bool
 
 void LeaderLink::load(const FeedPointer& feed) {
   feed->is_loading = true;
-  context_.partitions.disk_threads().post([&loop = loop_, weak = std::weak_ptr(feed), load = feed->reads.take_load()] {
-    if (!weak.expired()) load();
-    loop.post([weak] {
-      const FeedPointer loaded = weak.lock();
-      if (loaded == nullptr || loaded->has_ended()) return;  // The link may be gone.
-      loaded->is_loading = false;
-      if (loaded->queue->push(loaded)) loaded->queue->wake();
-    });
-  });
+  context_.partitions.disk_threads().post(io::DiskThreads::Queue::replication,
+                                          [&loop = loop_, weak = std::weak_ptr(feed), load = feed->reads.take_load()] {
+                                            if (!weak.expired()) load();
+                                            loop.post([weak] {
+                                              const FeedPointer loaded = weak.lock();
+                                              if (loaded == nullptr || loaded->has_ended())
+                                                return;  // The link may be gone.
+                                              loaded->is_loading = false;
+                                              if (loaded->queue->push(loaded)) loaded->queue->wake();
+                                            });
+                                          });
 }
 
 void LeaderLink::tell_progress_later(const FeedPointer& feed) {

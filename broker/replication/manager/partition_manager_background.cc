@@ -37,8 +37,9 @@ io::DiskThreads& PartitionManager::disk_threads() const { return *state_->option
 
 void PartitionManager::State::run_on_disk_thread(Duration delay, std::function<void()> task) {
   options.background->post([this, delay, task = std::move(task)] {
-    if (delay == Duration{}) return options.disk->post(task);
-    options.background->run_after(delay, [this, task] { options.disk->post(task); });
+    const auto post = [this, task] { options.disk->post(io::DiskThreads::Queue::maintenance, task); };
+    if (delay == Duration{}) return post();
+    options.background->run_after(delay, post);
   });
 }
 

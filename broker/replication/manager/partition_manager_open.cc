@@ -35,6 +35,7 @@ void run_parallel(size_t threads, size_t count, const std::function<void(size_t)
 
 Result<std::unique_ptr<PartitionManager>> PartitionManager::open(PartitionManagerOptions options,
                                                                  metadata::ImagePointer image) {
+  const io::WaitsForDisk waits;
   auto state = std::make_unique<State>(options);
   const storage::LogDir& dir = *state->options.dir;
   state->image = image;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 
 #include "broker/base/crc32c.h"
 
@@ -10,6 +11,10 @@ namespace millrace::storage {
 Result<BytesView> BatchScanner::window(uint64_t position, size_t size) {
   size = static_cast<size_t>(std::min<uint64_t>(size, end_ - std::min(end_, position)));
   if (position < chunk_at_ || position + size > chunk_at_ + chunk_size_) {
+    // A scan begins again after a miss in the page cache, so a long one asks for twice as much each time.
+    constexpr uint64_t kShortScanChunks = 8;
+    if (++chunks_ >= kShortScanChunks && std::has_single_bit(chunks_) && from_ < position && position < end_)
+      TRY(file_.expect_cached(position, std::min(position - from_, end_ - position)));
     if (chunk_.empty()) chunk_.resize(chunk_bytes_);
     const size_t wanted = static_cast<size_t>(std::min<uint64_t>(chunk_.size(), end_ - std::min(end_, position)));
     TRY_ASSIGN(chunk_size_, file_.read_at(position, std::span(chunk_).first(wanted)));

@@ -24,7 +24,13 @@ class BatchScanner {
 
   // Reads the batches in [from, end) of `file`. The first one must start at offset `expected`.
   BatchScanner(const ByteSource& file, uint64_t from, uint64_t end, Offset expected, size_t chunk_bytes)
-      : file_(file), position_(from), next_(from), end_(end), expected_(expected), chunk_bytes_(chunk_bytes) {}
+      : file_(file),
+        from_(from),
+        position_(from),
+        next_(from),
+        end_(end),
+        expected_(expected),
+        chunk_bytes_(chunk_bytes) {}
 
   // Steps to the next batch. On `damage` the scanner stays: the bytes at position() are no batch that continues the
   // log, or (Verify::crc) the checksum is wrong; reason() tells which.
@@ -48,6 +54,8 @@ class BatchScanner {
   Result<bool> crc_matches(uint64_t position, const protocol::BatchHeader& header);
 
   const ByteSource& file_;
+  const uint64_t from_;
+  uint64_t chunks_ = 0;  // read so far
   uint64_t position_;
   uint64_t next_;
   const uint64_t end_;

@@ -3,6 +3,7 @@
 #include <limits>
 
 #include "broker/base/crc32c.h"
+#include "broker/io/cached_reads.h"
 #include "broker/storage/compaction/batch_filter.h"
 #include "broker/storage/log/log_state.h"
 
@@ -44,6 +45,7 @@ Status Log::State::roll_if_due(size_t bytes, Offset last_offset, Timestamp max_t
 
 // Seals the active segment and begins the next one. If this fails, the log is unchanged.
 Status Log::State::roll() {
+  const io::WaitsForDisk waits;  // It looks up new names, which differ in each attempt.
   const Offset base = end();
   TRY(read_ends_again());  // the snapshot must be right
   TRY(active().seal());

@@ -55,6 +55,7 @@ Status write_small_file(io::FileSystem& fs, const std::string& path, std::string
 }  // namespace
 
 Result<std::optional<Uuid>> read_topic_id(io::FileSystem& fs, const std::string& directory) {
+  const io::WaitsForDisk waits;
   const auto text = io::read_small_file(fs, io::join_path(directory, kMetadataName));
   if (!text && text.error().code != Errc::not_found) return text.error();
   if (const auto id = text ? parse_metadata(*text) : std::nullopt) return id;

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include "broker/storage/disk/disk_reserve.h"
@@ -93,6 +94,9 @@ struct Log::State {
   std::shared_ptr<JournaledSegment> journaled;  // null: the journal has no record that this log needs
   std::optional<uint64_t> flushed_bytes;        // position of `flushed` in that segment, once a flush has set it
   std::optional<TimePoint> store_by;            // when the records that rely on the journal need a flush of their own
+  // Where tier_sizes() has last found an offset: for this generation, and this size of its segment if that is sealed.
+  std::tuple<Offset, uint64_t, uint64_t> uploaded_end{kNoOffset, 0, 0};
+  uint64_t uploaded_position = 0;
   Offset end_at_last_retention{0};
   Offset cleaned_to{0};            // compaction has left one record of each key below it
   std::optional<Offset> swapping;  // base offset of a complete compacted segment that is not installed yet (*.log.swap)

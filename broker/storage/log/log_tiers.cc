@@ -84,8 +84,14 @@ Result<TierSizes> Log::tier_sizes(Offset uploaded_to) {
       continue;
     }
     if (segment->base() < uploaded_to) {
-      TRY_ASSIGN(const Segment::Location location, segment->locate(uploaded_to));
-      bytes -= location.position;
+      const auto asked =
+          std::tuple(uploaded_to, state.generation, segment->size() * (segment.get() != &state.active()));
+      if (state.uploaded_end != asked) {
+        TRY_ASSIGN(const Segment::Location location, segment->locate(uploaded_to));
+        state.uploaded_end = asked;
+        state.uploaded_position = location.position;
+      }
+      bytes -= state.uploaded_position;
     }
     sizes.rest += bytes;
     if (!is_due || segment.get() == &state.active()) continue;
