@@ -8,14 +8,14 @@
 namespace millrace::sim {
 namespace {
 
-// The first offset on the broker's disk, or INT64_MAX if it is no replica.
+// The first offset on the broker's disk, or INT64_MAX if it is no replica or has no record.
 Offset first_on_disk(Cluster& cluster, SimNode& node, const Place& place) {
   const std::vector<BrokerId>& replicas = cluster.state(place)->replicas;
   const auto partition = node.find(place.first, place.second);
   if (partition == nullptr || std::find(replicas.begin(), replicas.end(), node.id()) == replicas.end())
     return Offset{INT64_MAX};
   const Result<replication::PartitionOffsets> offsets = partition->offsets_of_log();
-  return offsets ? offsets->local_start : Offset{INT64_MAX};
+  return offsets && offsets->local_start < offsets->log_end ? offsets->local_start : Offset{INT64_MAX};
 }
 
 Offset first_on_any_disk(Cluster& cluster, const Place& place) {
