@@ -3,6 +3,8 @@
 #include "tests/sim/cluster.h"
 #include "tests/sim/ledger.h"
 
+#include "broker/metadata/image/mirrors.h"
+
 namespace millrace::sim {
 
 void CommitHistory::look() {
@@ -21,6 +23,21 @@ void CommitHistory::look() {
     if (fate == Ledger::Fate::committed) sample.committed.transactions[transaction.first] = transaction.second;
   }
   samples_.push_back(std::move(sample));
+  forget_truncated();
+}
+
+// A mirror gives up committed records when it truncates a copy, so no point needs them afterwards.
+void CommitHistory::forget_truncated() {
+  for (const auto& [name, topic] : cluster_.image().topics()) {
+    const metadata::MirroredTopic* const entry = metadata::find_mirrored(cluster_.image(), topic->id);
+    if (entry == nullptr || entry->stage != metadata::MirroredTopic::Stage::truncating) continue;
+    for (Sample& sample : samples_) {
+      for (const auto& [index, cut] : entry->cuts) {
+        const auto known = sample.committed.high_watermarks.find({topic->id, index});
+        if (known != sample.committed.high_watermarks.end()) known->second = std::min(known->second, cut);
+      }
+    }
+  }
 }
 
 // A round begins after the previous claim. Unless its time merely follows that claim's, some clock has shown that time.

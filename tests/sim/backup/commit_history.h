@@ -33,6 +33,8 @@ class CommitHistory {
     Committed committed{};
   };
 
+  void forget_truncated();
+
   Cluster& cluster_;
   const Ledger& ledger_;
   std::set<Timestamp> claims_{0};
