@@ -9,7 +9,7 @@
 
 namespace millrace::mirror {
 
-void Promotion::add_bounded(std::vector<std::string>& lines, std::string line) {
+void add_bounded(std::vector<std::string>& lines, std::string line) {
   constexpr size_t kLinesMax = 20;
   if (std::find(lines.begin(), lines.end(), line) != lines.end()) return;
   if (lines.size() < kLinesMax)
@@ -18,7 +18,8 @@ void Promotion::add_bounded(std::vector<std::string>& lines, std::string line) {
     lines.emplace_back("There are more.");
 }
 
-TopicStep Promotion::promoting(const MirroredTopic& entry, Timestamp now_ms, bool is_forced, Message message) {
+TopicStep promoting(const MirroredTopic& entry, Timestamp now_ms, bool is_forced, MirroredTopic::Message message) {
+  using Message = MirroredTopic::Message;
   MirroredTopic next = entry;
   next.stage = Stage::promoted;
   next.promoted_ms = now_ms;
@@ -44,44 +45,56 @@ Task<Result<Response>> Promotion::run() {
   co_return response_;
 }
 
-bool Promotion::is_for_all() const {
-  return request_.topic_names.empty() && (request_.topic_pattern.empty() || request_.topic_pattern == ".*");
+bool is_for_all(const Request& request) {
+  return request.topic_names.empty() && (request.topic_pattern.empty() || request.topic_pattern == ".*");
 }
 
-Offset Promotion::offset_in(const Ends& ends, const Uuid& topic, PartitionIndex index) {
+Offset offset_in(const Ends& ends, const Uuid& topic, PartitionIndex index) {
   const auto found = ends.find(topic);
   if (found == ends.end()) return kNoOffset;
   return static_cast<size_t>(index.value()) < found->second.size() ? found->second[static_cast<size_t>(index.value())]
                                                                    : Offset{0};
 }
 
+Result<PromotionChoice> choose_promoted(const metadata::ClusterImage& image, const Watch& watch, const Request& request,
+                                        const Selection& selection, Response& response) {
+  PromotionChoice choice;
+  bool is_known = is_for_all(request);
+  for (const MirroredTopic* const entry : topics_of(image, watch.name)) {
+    if (!selection.has(entry->name) || image.find_topic(entry->id) == nullptr || entry->stage == Stage::receiving)
+      continue;
+    is_known = true;
+    if (entry->role() == metadata::MirrorRole::copy) choice.topics.push_back(entry);
+    if (entry->stage == Stage::read_only && request.force) choice.read_only.push_back({*entry, std::nullopt});
+    if (entry->stage == Stage::read_only && !request.force)
+      add_bounded(response.obstacles,
+                  "Topic " + entry->name +
+                      " is read-only, because the standby takes over. If the standby is gone, use --force.");
+    if (entry->stage == Stage::truncating || (entry->stage == Stage::saving && !request.force))
+      add_bounded(response.obstacles,
+                  "The replicas of topic " + entry->name + " are being truncated. --topics can promote the others.");
+  }
+  for (std::string& line : deleted_copies(image, watch.name, selection))
+    add_bounded(response.warnings, std::move(line));
+  const Mirror* const mirror = find_mirror(image, watch.name);
+  if (mirror == nullptr) return Errc::conflict;
+  for (const auto& [name, why] : watch.skipped) {
+    if (!selection.has(name)) continue;
+    is_known = true;
+    add_bounded(request.force || mirror->is_finished ? response.warnings : response.obstacles,
+                "Topic " + printable(name) + " is not copied: " + why + ".");
+  }
+  if (!is_known) return Error{Errc::invalid_config, "mirror " + watch.name + " has no such topics"};
+  return choice;
+}
+
 Status Promotion::select() {
   image_ = context_.image();
   topics_.clear();
-  bool is_known = is_for_all();
-  for (const MirroredTopic* const entry : topics_of(*image_, watch_.name)) {
-    if (!selection_.has(entry->name) || image_->find_topic(entry->id) == nullptr || entry->stage == Stage::receiving)
-      continue;
-    is_known = true;
-    if (entry->role() == metadata::MirrorRole::copy) topics_.push_back(entry);
-    if (entry->stage == Stage::read_only && request_.force) read_only_.push_back({*entry, std::nullopt});
-    if (entry->stage == Stage::read_only && !request_.force)
-      obstacle("Topic " + entry->name +
-               " is read-only, because the standby takes over. If the standby is gone, use --force.");
-    if (entry->stage == Stage::truncating || (entry->stage == Stage::saving && !request_.force))
-      obstacle("The replicas of topic " + entry->name + " are being truncated. --topics can promote the others.");
-  }
-  for (std::string& line : deleted_copies(*image_, watch_.name, selection_))
-    add_bounded(response_.warnings, std::move(line));
-  const Mirror* const mirror = find_mirror(*image_, watch_.name);
-  if (mirror == nullptr) return Errc::conflict;
-  for (const auto& [name, why] : watch_.skipped) {
-    if (!selection_.has(name)) continue;
-    is_known = true;
-    add_bounded(request_.force || mirror->is_finished ? response_.warnings : response_.obstacles,
-                "Topic " + printable(name) + " is not copied: " + why + ".");
-  }
-  return is_known ? ok() : Error{Errc::invalid_config, "mirror " + watch_.name + " has no such topics"};
+  TRY_ASSIGN(PromotionChoice choice, choose_promoted(*image_, watch_, request_, selection_, response_));
+  topics_ = std::move(choice.topics);
+  read_only_ = std::move(choice.read_only);
+  return ok();
 }
 
 // Takes the present entries of the selected topics.
@@ -106,30 +119,42 @@ Task<Status> Promotion::look_at_source(bool with_topics) {
   co_return co_await follow_topics(watch_, source_, view_, true);
 }
 
+std::set<std::string> groups_beyond_ends(const std::vector<GroupHere>& groups, const Survey& survey) {
+  std::set<std::string> names;
+  for (const GroupHere& group : groups) {
+    for (const auto& [index, position] : group.positions) {
+      const PartitionReport* const report = survey.find(group.topic, index);
+      if (report != nullptr && position.offset > report->log_end) names.insert(printable(group.group));
+    }
+  }
+  return names;
+}
+
+std::set<std::string> groups_behind_source(const Watch& watch, std::vector<Uuid> topics) {
+  std::ranges::sort(topics);
+  std::set<std::string> names;
+  for (const auto& [name, group] : watch.groups) {
+    for (const auto& [id, position] : group.positions) {
+      const bool is_copied = position.copied && position.copied->offset == position.at_source.offset;
+      if (group.is_selected && !is_copied && std::ranges::binary_search(topics, id.first))
+        names.insert(printable(name));
+    }
+  }
+  return names;
+}
+
 // No group skips or repeats records silently: each has the source's offset, which exists here, or gets a warning.
 Task<Done> Promotion::name_misplaced_groups() {
   std::vector<Uuid> ids;
   for (const MirroredTopic* const entry : topics_) ids.push_back(entry->id);
   const auto here = co_await within(*context_.loop, std::chrono::seconds(2), offsets_here(context_, ids));
-  std::ranges::sort(ids);
   std::set<std::string> outside, ahead;
   if (here && *here) {
-    for (const GroupHere& group : **here) {
-      for (const auto& [index, position] : group.positions) {
-        const PartitionReport* const report = survey_->find(group.topic, index);
-        if (report != nullptr && position.offset > report->log_end) outside.insert(printable(group.group));
-      }
-    }
+    outside = groups_beyond_ends(**here, *survey_);
   } else {
     add_bounded(response_.warnings, "The offsets of groups cannot be checked, because a coordinator is not ready.");
   }
-  for (const auto& [name, group] : watch_.groups) {
-    for (const auto& [id, position] : group.positions) {
-      const bool is_copied = position.copied && position.copied->offset == position.at_source.offset;
-      if (request_.force && group.is_selected && !is_copied && std::ranges::binary_search(ids, id.first))
-        ahead.insert(printable(name));
-    }
-  }
+  if (request_.force) ahead = groups_behind_source(watch_, ids);
   const auto warn = [&](const std::string& words, const std::set<std::string>& groups) {
     if (!groups.empty()) response_.warnings.push_back(message_of({Errc::io, words + join(groups, ", ") + "."}));
   };
@@ -150,7 +175,7 @@ Task<Status> Promotion::commit(std::vector<TopicStep> steps) {
 Task<Status> Promotion::finish() {
   const metadata::ImagePointer image = context_.image();
   if (const Mirror* const mirror = find_mirror(*image, watch_.name);
-      mirror != nullptr && is_for_all() && read_only_.empty()) {
+      mirror != nullptr && is_for_all(request_) && read_only_.empty()) {
     Mirror next = *mirror;
     next.is_finished = true;
     if (!mirror->is_finished) {
@@ -187,6 +212,20 @@ Task<Status> release_topics(Watch& watch) {
   co_return co_await watch.context.step_topics(std::move(steps));
 }
 
+std::optional<std::vector<Offset>> inherited_ends(const metadata::TopicImage& topic, const Survey& survey) {
+  std::vector<Offset> ends;
+  while (ends.size() < topic.partitions.size()) {
+    const PartitionReport* const report = survey.find(topic.id, PartitionIndex{static_cast<int32_t>(ends.size())});
+    // Until the copied records are committed, another leader may have fewer.
+    if (report == nullptr || report->role != metadata::MirrorRole::none ||
+        report->leader_epoch < first_epoch_of(topic) || report->inherited_end > report->high_watermark) {
+      return std::nullopt;
+    }
+    ends.push_back(report->inherited_end);
+  }
+  return ends;
+}
+
 Task<Result<bool>> record_ends(Watch& watch, const Survey& survey) {
   const metadata::ImagePointer image = watch.context.image();
   std::vector<TopicStep> steps;
@@ -194,19 +233,12 @@ Task<Result<bool>> record_ends(Watch& watch, const Survey& survey) {
   for (const MirroredTopic* const entry : topics_of(*image, watch.name)) {
     const metadata::TopicImage* const topic = image->find_topic(entry->id);
     if (topic == nullptr || entry->stage != Stage::promoted || !entry->ends.empty()) continue;
+    std::optional<std::vector<Offset>> ends = inherited_ends(*topic, survey);
+    are_known = are_known && ends.has_value();
+    if (!ends) continue;
     MirroredTopic next = *entry;
-    while (next.ends.size() < topic->partitions.size()) {
-      const PartitionReport* const report =
-          survey.find(entry->id, PartitionIndex{static_cast<int32_t>(next.ends.size())});
-      // Until the copied records are committed, another leader may have fewer.
-      if (report == nullptr || report->role != metadata::MirrorRole::none ||
-          report->leader_epoch < first_epoch_of(*topic) || report->inherited_end > report->high_watermark) {
-        break;
-      }
-      next.ends.push_back(report->inherited_end);
-    }
-    if (next.ends.size() < topic->partitions.size()) are_known = false;
-    if (next.ends.size() == topic->partitions.size()) steps.push_back({*entry, std::move(next)});
+    next.ends = *std::move(ends);
+    steps.push_back({*entry, std::move(next)});
   }
   CO_TRY(co_await watch.context.step_topics(std::move(steps)));
   co_return are_known;

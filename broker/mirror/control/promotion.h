@@ -4,6 +4,39 @@
 
 namespace millrace::mirror {
 
+using Ends = std::map<Uuid, std::vector<Offset>>;
+
+Offset offset_in(const Ends& ends, const Uuid& topic, PartitionIndex index);
+void add_bounded(std::vector<std::string>& lines, std::string line);
+bool is_for_all(const Request& request);
+
+// The decisions of a promotion. They are pure, and only read what the watch has learned.
+
+struct PromotionChoice {
+  std::vector<const MirroredTopic*> topics;  // in the image
+  std::vector<TopicStep> read_only;          // that end this stage
+};
+// Adds obstacles and warnings to the response. Errors: conflict, invalid_config.
+Result<PromotionChoice> choose_promoted(const metadata::ClusterImage& image, const Watch& watch, const Request& request,
+                                        const Selection& selection, Response& response);
+// Returns why the partition has not reached `ends`, or is not close to the source if there are none; otherwise "".
+std::string why_behind(const metadata::ClusterImage& image, const Watch& watch, const SourceView& view,
+                       const PartitionId& id, const PartitionReport* report, const Ends* ends);
+// Returns the warnings of a forced promotion for one partition.
+std::vector<std::string> losses_of(const Watch& watch, const MirroredTopic& entry, PartitionIndex index,
+                                   const PartitionReport* report, const Ends& ends);
+// The groups that have an offset beyond the end of a log, and those that lack the source's last commit in the topics.
+std::set<std::string> groups_beyond_ends(const std::vector<GroupHere>& groups, const Survey& survey);
+std::set<std::string> groups_behind_source(const Watch& watch, std::vector<Uuid> topics);
+// `message` is for the source.
+TopicStep promoting(const MirroredTopic& entry, Timestamp now_ms, bool is_forced, MirroredTopic::Message message);
+// The step holds only in the leader epochs of the survey. `switch_until_ms` is 0 unless the source refuses writes.
+// Error: conflict.
+Result<TopicStep> promoting_as_planned(const metadata::ClusterImage& image, const MirroredTopic& entry,
+                                       const Survey& survey, Timestamp switch_until_ms, Timestamp now_ms);
+// Where the copied records of a promoted topic end; nothing until that is final in all partitions.
+std::optional<std::vector<Offset>> inherited_ends(const metadata::TopicImage& topic, const Survey& survey);
+
 // One attempt to promote topics of a mirror. The promotion itself is one change of the metadata, so a crash leaves each
 // topic either a copy or promoted. Only the request that the source refuse writes comes earlier, and it expires.
 class Promotion {
@@ -24,7 +57,6 @@ class Promotion {
 
  private:
   using Message = MirroredTopic::Message;
-  using Ends = std::map<Uuid, std::vector<Offset>>;
   static constexpr Duration kPoll = std::chrono::milliseconds(100);
 
   void obstacle(std::string text) { add_bounded(response_.obstacles, std::move(text)); }
@@ -42,10 +74,6 @@ class Promotion {
   }
 
   // promotion.cc
-  static void add_bounded(std::vector<std::string>& lines, std::string line);
-  static TopicStep promoting(const MirroredTopic& entry, Timestamp now_ms, bool is_forced, Message message);
-  bool is_for_all() const;
-  static Offset offset_in(const Ends& ends, const Uuid& topic, PartitionIndex index);
   Status select();
   Status refresh();
   Task<Status> look_at_source(bool with_topics);
@@ -55,8 +83,6 @@ class Promotion {
 
   // promotion_planned.cc
   Task<Status> plan();
-  std::string why_behind(const PartitionId& id, const PartitionReport* report, const Ends* ends) const;
-  bool is_at_source(const PartitionId& id) const;
   Task<Status> wait_for_copies(const Ends* ends);
   Task<Status> set_message(Message from, Message to);
   Task<Status> make_source_read_only();

@@ -5,7 +5,24 @@
 
 namespace millrace::mirror {
 
-Task<Result<Promotion::Ends>> Promotion::ask_once_more() {
+std::vector<std::string> losses_of(const Watch& watch, const MirroredTopic& entry, PartitionIndex index,
+                                   const PartitionReport* report, const Ends& ends) {
+  const std::string name = name_of(entry.name, index);
+  if (report == nullptr) return {"Partition " + name + " has no leader that reports."};
+  std::vector<std::string> losses;
+  const Offset end = std::max(offset_in(ends, entry.id, index), report->source_end);
+  if (end > report->log_end)
+    losses.push_back("Partition " + name + " lacks offsets " + text_of(report->log_end) + " to " +
+                     text_of(end.previous()) + ".");
+  if (report->halt == Halt::lost_tombstone || entry.gaps_to(index) > Offset{0})
+    losses.push_back("Partition " + name + " may have keys that the source has deleted.");
+  if (report->open_producer != kNoProducerId)
+    losses.push_back("The open transaction of " + name_of(watch, report->open_producer) + " in " + name +
+                     " is aborted.");
+  return losses;
+}
+
+Task<Result<Ends>> Promotion::ask_once_more() {
   CO_TRY(co_await look_at_source(false));
   Ends ends = co_await source_.offsets(view_, topics_, Bound::end);
   const std::set<Uuid> none;
@@ -40,17 +57,8 @@ Task<Status> Promotion::force() {
     response_.warnings.emplace_back("The source cannot be reached, so more may be missing than is known here.");
   const Ends& ends = is_reachable ? **asked : watch_.source_ends;
   for_each_partition([&](const MirroredTopic& entry, PartitionIndex index, const PartitionReport* report) {
-    const std::string name = name_of(entry.name, index);
-    if (report == nullptr) return add_bounded(response_.warnings, "Partition " + name + " has no leader that reports.");
-    const Offset end = std::max(offset_in(ends, entry.id, index), report->source_end);
-    if (end > report->log_end)
-      add_bounded(response_.warnings, "Partition " + name + " lacks offsets " + text_of(report->log_end) + " to " +
-                                          text_of(end.previous()) + ".");
-    if (report->halt == Halt::lost_tombstone || entry.gaps_to(index) > Offset{0})
-      add_bounded(response_.warnings, "Partition " + name + " may have keys that the source has deleted.");
-    if (report->open_producer != kNoProducerId)
-      add_bounded(response_.warnings,
-                  "The open transaction of " + name_of(watch_, report->open_producer) + " in " + name + " is aborted.");
+    for (std::string& line : losses_of(watch_, entry, index, report, ends))
+      add_bounded(response_.warnings, std::move(line));
   });
   const bool may_follow = !request_.keeps_source && may_be_millrace();
   std::vector<TopicStep> steps;

@@ -19,6 +19,12 @@ Error offsets_not_copied(const Error& why) {
   return {Errc::io, "The offsets of groups cannot be copied: " + message_of(why) + "."};
 }
 
+bool is_at_source(const metadata::ClusterImage& image, const SourceView& view, const PartitionId& id) {
+  const MirroredTopic* const entry = find_mirrored(image, id.first);
+  const SourceTopic* const topic = view.find(entry->name, entry->source_id);
+  return topic == nullptr || static_cast<size_t>(id.second.value()) < topic->partitions.size();
+}
+
 }  // namespace
 
 Task<Status> Promotion::plan() {
@@ -26,7 +32,7 @@ Task<Status> Promotion::plan() {
   const Mirror* const mirror = find_mirror(*image, watch_.name);
   if (mirror == nullptr) co_return Errc::conflict;
   CO_TRY(select());
-  if (topics_.empty() && (mirror->is_finished || !is_for_all()) && !is_blocked()) co_return ok();
+  if (topics_.empty() && (mirror->is_finished || !is_for_all(request_)) && !is_blocked()) co_return ok();
   response_ = {};
   if (mirror->is_paused) co_return Error{Errc::policy_violation, "The mirror is paused."};
   const Status seen = co_await look_at_source(true);
@@ -53,32 +59,41 @@ Task<Status> Promotion::plan() {
   CO_TRY(refresh());
   std::vector<TopicStep> steps;
   for (const MirroredTopic* const entry : topics_) {
-    if (switch_until_ms_ != 0 &&
-        (entry->message != Message::refuse_writes || entry->switch_until_ms != switch_until_ms_))
-      co_return Errc::conflict;
-    steps.push_back(
-        promoting(*entry, context_.clock->wall_ms(), false, switch_until_ms_ != 0 ? Message::follow : Message::none));
+    CO_TRY_ASSIGN(TopicStep step,
+                  promoting_as_planned(*image_, *entry, *survey_, switch_until_ms_, context_.clock->wall_ms()));
+    steps.push_back(std::move(step));
   }
-  // A leader that was elected since has the committed records, but may be about to check them again.
-  for_each_partition(
-      [&, at = size_t{0}](const MirroredTopic& entry, PartitionIndex index, const PartitionReport* report) mutable {
-        while (steps[at].expected->id != entry.id) ++at;
-        steps[at].expected_epochs[index] = report == nullptr ? kNoLeaderEpoch : report->leader_epoch;
-      });
   co_return co_await commit(std::move(steps));
 }
 
-// Returns why the partition has not reached `end`, or is not close to the source if there is none.
-std::string Promotion::why_behind(const PartitionId& id, const PartitionReport* report, const Ends* ends) const {
+Result<TopicStep> promoting_as_planned(const metadata::ClusterImage& image, const MirroredTopic& entry,
+                                       const Survey& survey, Timestamp switch_until_ms, Timestamp now_ms) {
+  using Message = MirroredTopic::Message;
+  const bool is_switch = switch_until_ms != 0;
+  if (is_switch && (entry.message != Message::refuse_writes || entry.switch_until_ms != switch_until_ms))
+    return Errc::conflict;
+  TopicStep step = promoting(entry, now_ms, false, is_switch ? Message::follow : Message::none);
+  // A leader that was elected since has the committed records, but may be about to check them again.
+  const auto count = static_cast<int32_t>(image.find_topic(entry.id)->partitions.size());
+  for (PartitionIndex index{0}; index.value() < count; index = index.next()) {
+    const PartitionReport* const report = survey.find(entry.id, index);
+    step.expected_epochs[index] = report == nullptr ? kNoLeaderEpoch : report->leader_epoch;
+  }
+  return step;
+}
+
+std::string why_behind(const metadata::ClusterImage& image, const Watch& watch, const SourceView& view,
+                       const PartitionId& id, const PartitionReport* report, const Ends* ends) {
   if (report == nullptr) return "its leader has not reported";
-  if (!report->problem.empty() && (report->halt != Halt::none || report->log_end > Offset{0} || is_at_source(id)))
+  if (!report->problem.empty() &&
+      (report->halt != Halt::none || report->log_end > Offset{0} || is_at_source(image, view, id)))
     return report->problem;
-  if (!is_at_source(id)) return "";  // it was added here while this cluster was the primary
+  if (!is_at_source(image, view, id)) return "";  // it was added here while this cluster was the primary
   if (!report->is_checked) return "it has not been compared with the source yet";
-  if (version_level(*image_) >= metadata::kCheckedCopiesLevel &&
-      find_mirrored(*image_, id.first)->gaps_to(id.second) > Offset{0})
+  if (version_level(image) >= metadata::kCheckedCopiesLevel &&
+      find_mirrored(image, id.first)->gaps_to(id.second) > Offset{0})
     return kKeysUnchecked;
-  const Lag lag = lag_of(watch_, id, *report);
+  const Lag lag = lag_of(watch, id, *report);
   if (ends == nullptr)
     return lag.ms <= kLagMaxMs || lag.offsets == 0 ? "" : "it lags by " + std::to_string(lag.ms / 1000) + " s";
   const Offset end = offset_in(*ends, id.first, id.second);
@@ -88,12 +103,6 @@ std::string Promotion::why_behind(const PartitionId& id, const PartitionReport* 
   return report->log_start < report->source_start ? "it has records that the source has deleted" : "";
 }
 
-bool Promotion::is_at_source(const PartitionId& id) const {
-  const MirroredTopic* const entry = find_mirrored(*image_, id.first);
-  const SourceTopic* const topic = view_.find(entry->name, entry->source_id);
-  return topic == nullptr || static_cast<size_t>(id.second.value()) < topic->partitions.size();
-}
-
 Task<Status> Promotion::wait_for_copies(const Ends* ends) {
   for (const TimePoint end = context_.clock->now() + kPatience;;) {
     survey_ = co_await watch_.survey();
@@ -101,7 +110,7 @@ Task<Status> Promotion::wait_for_copies(const Ends* ends) {
     response_.obstacles.clear();
     bool is_hopeless = false;
     for_each_partition([&](const MirroredTopic& entry, PartitionIndex index, const PartitionReport* report) {
-      const std::string why = why_behind({entry.id, index}, report, ends);
+      const std::string why = why_behind(*image_, watch_, view_, {entry.id, index}, report, ends);
       if (!why.empty()) obstacle("Partition " + name_of(entry.name, index) + " is not ready: " + why + ".");
       is_hopeless = is_hopeless || (report != nullptr && report->halt != Halt::none);
     });
@@ -125,7 +134,7 @@ Task<Status> Promotion::set_message(Message from, Message to) {
 
 Task<Status> Promotion::make_source_read_only() {
   // The producers must not pause for a switch that is known to fail.
-  if (is_for_all() && watch_.problems.contains(kCopyingOffsets)) {
+  if (is_for_all(request_) && watch_.problems.contains(kCopyingOffsets)) {
     const std::set<Uuid> none;
     const Status copied = co_await follow_groups(watch_, source_, view_, none);
     if (!copied) co_return offsets_not_copied(copied.error());
@@ -173,7 +182,7 @@ Task<Done> Promotion::name_open_transactions(const Ends* stable, const Ends* end
   co_return {};
 }
 
-Task<Result<Promotion::Ends>> Promotion::read_ends(Bound bound) {
+Task<Result<Ends>> Promotion::read_ends(Bound bound) {
   Ends ends = co_await source_.offsets(view_, topics_, bound);
   for (const MirroredTopic* const entry : topics_) {
     const std::vector<Offset>& of_topic = ends[entry->id];

@@ -84,7 +84,7 @@ void Promotion::warn_of_schemas() {
   };
   const char* warning = nullptr;
   if (imports_schemas(mirror)) {
-    if (!is_for_all()) warning = "Register new schemas at the source until you promote the whole mirror.";
+    if (!is_for_all(request_)) warning = "Register new schemas at the source until you promote the whole mirror.";
   } else if (is_copy && entry->mirror != watch_.name) {
     warning =
         "Another mirror copies _schemas, and records lack their schemas until it has caught up. The schema registry "

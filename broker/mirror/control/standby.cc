@@ -108,7 +108,30 @@ Task<Result<std::string>> create_mirror_back(const Context& context, const Reque
   co_return mirror.name;
 }
 
-// Returns no step if the message has no effect.
+// Returns those of the deleted topics that the source may still treat as its own, although it has acknowledged their
+// `follow`. Releases that lack kCheckedCopiesLevel ignore that message.
+Task<Result<std::set<Uuid>>> ignored_by_source(Watch& watch, Source& source,
+                                               std::vector<const MirroredTopic*> deleted) {
+  std::set<Uuid> ignored;
+  if (deleted.empty()) co_return ignored;
+  CO_TRY_ASSIGN(const bool obeys, co_await source.has_level(metadata::kCheckedCopiesLevel));
+  if (obeys) co_return ignored;
+  CO_TRY_ASSIGN(const auto states, co_await states_at_source(watch, source));
+  std::vector<std::string> names;
+  for (const MirroredTopic* const entry : deleted) names.push_back(entry->name);
+  Task<Result<SourceView>> viewing = source.view(std::move(names));
+  CO_TRY_ASSIGN(const SourceView view, co_await viewing);
+  for (const MirroredTopic* const entry : deleted) {
+    const auto state = states.find(entry->name);
+    const bool follows = state != states.end() && state->second != protocol::mirror_state::kPromoted &&
+                         state->second != protocol::mirror_state::kReadOnly;
+    if (!follows && !view.lacks(entry->name, entry->source_id)) ignored.insert(entry->id);
+  }
+  co_return ignored;
+}
+
+}  // namespace
+
 Result<std::optional<TopicStep>> step_for(const metadata::ClusterImage& image, const Request& request,
                                           const Request::TopicHandOver& told, Timestamp now_ms) {
   const std::optional<TopicStep> nothing;
@@ -164,30 +187,6 @@ Result<std::optional<TopicStep>> step_for(const metadata::ClusterImage& image, c
   step.next = std::move(next);
   return std::optional(std::move(step));
 }
-
-// Returns those of the deleted topics that the source may still treat as its own, although it has acknowledged their
-// `follow`. Releases that lack kCheckedCopiesLevel ignore that message.
-Task<Result<std::set<Uuid>>> ignored_by_source(Watch& watch, Source& source,
-                                               std::vector<const MirroredTopic*> deleted) {
-  std::set<Uuid> ignored;
-  if (deleted.empty()) co_return ignored;
-  CO_TRY_ASSIGN(const bool obeys, co_await source.has_level(metadata::kCheckedCopiesLevel));
-  if (obeys) co_return ignored;
-  CO_TRY_ASSIGN(const auto states, co_await states_at_source(watch, source));
-  std::vector<std::string> names;
-  for (const MirroredTopic* const entry : deleted) names.push_back(entry->name);
-  Task<Result<SourceView>> viewing = source.view(std::move(names));
-  CO_TRY_ASSIGN(const SourceView view, co_await viewing);
-  for (const MirroredTopic* const entry : deleted) {
-    const auto state = states.find(entry->name);
-    const bool follows = state != states.end() && state->second != protocol::mirror_state::kPromoted &&
-                         state->second != protocol::mirror_state::kReadOnly;
-    if (!follows && !view.lacks(entry->name, entry->source_id)) ignored.insert(entry->id);
-  }
-  co_return ignored;
-}
-
-}  // namespace
 
 Task<Result<Response>> tell_source(Watch& watch, Source& source, Message message, const SourceView* view) {
   const metadata::ImagePointer image = watch.context.image();

@@ -1,7 +1,8 @@
-// What a new primary tells the old one.
+// What a new primary tells the old one, and what that one makes of it.
 #include <gmock/gmock.h>
 
 #include "broker/metadata/image/features.h"
+#include "broker/metadata/image/recovery.h"
 #include "broker/mirror/control/control_test_support.h"
 
 namespace millrace::mirror {
@@ -77,6 +78,115 @@ TEST_F(FollowOfDeletedTopic, it_ends_when_the_source_says_that_it_lacks_the_topi
   show_at_source("t", Uuid(), protocol::ErrorCode::unknown_topic_or_partition);
   tell();
   EXPECT_FALSE(is_pending());
+}
+
+// This cluster has the topic t with three partitions. Its mirror "back" is of the standby, and m is of a third cluster.
+class HandOverDecisions : public ControlTest {
+ protected:
+  using Message = MirroredTopic::Message;
+  static constexpr Timestamp kNowMs = 50'000;
+
+  HandOverDecisions() {
+    create("t", id_, 3);
+    record(metadata::MirrorRecord{"back",
+                                  std::make_shared<const Mirror>(Mirror{.name = "back", .source_cluster = "standby"})});
+    request_.cluster_id = "standby";
+    request_.metadata_offset = 20;
+    told_.topic_id = id_;
+    told_.first_epoch = 100;
+    told_.promoted_ms = 40'000;
+  }
+
+  Result<std::optional<TopicStep>> take(Message message) {
+    told_.message = static_cast<int8_t>(message);
+    return step_for(*context_.image(), request_, told_, kNowMs);
+  }
+  MirroredTopic after(Message message) { return take(message).value().value().next.value(); }
+  bool ignores(Message message) {
+    const auto step = take(message);
+    return step && !*step;
+  }
+  bool refuses(Message message, Errc code) {
+    const auto step = take(message);
+    return !step && step.error().code == code;
+  }
+
+  Request request_;
+  Request::TopicHandOver told_;
+};
+
+TEST_F(HandOverDecisions, a_topic_is_read_only_until_the_same_standby_takes_that_back) {
+  EXPECT_TRUE(ignores(Message::accept_writes));
+  MirroredTopic entry = after(Message::refuse_writes);
+  EXPECT_EQ(entry.stage, Stage::read_only);
+  EXPECT_EQ(entry.told_at, Offset{20});
+  entry.mirror = "back";
+  put(entry);
+  const TopicStep step = take(Message::accept_writes).value().value();
+  EXPECT_EQ(step.expected, entry);
+  EXPECT_FALSE(step.next);
+}
+
+TEST_F(HandOverDecisions, a_delayed_message_is_refused_unless_it_is_follow) {
+  put({.id = id_, .name = "t", .mirror = "back", .stage = Stage::read_only, .told_at = Offset{21}});
+  EXPECT_TRUE(refuses(Message::accept_writes, Errc::conflict));
+  EXPECT_TRUE(refuses(Message::refuse_writes, Errc::conflict));
+  EXPECT_EQ(after(Message::follow).stage, Stage::saving);
+}
+
+TEST_F(HandOverDecisions, a_topic_with_another_primary_or_standby_does_not_change) {
+  for (const Stage stage : {Stage::copying, Stage::read_only, Stage::saving, Stage::truncating, Stage::receiving}) {
+    SCOPED_TRACE(static_cast<int>(stage));
+    put({.id = id_, .name = "t", .mirror = "m", .stage = stage});
+    EXPECT_TRUE(refuses(Message::refuse_writes, Errc::policy_violation));
+    EXPECT_TRUE(ignores(Message::accept_writes));
+    EXPECT_TRUE(ignores(Message::follow));
+  }
+}
+
+TEST_F(HandOverDecisions, follow_cuts_each_partition_at_its_end_and_empties_unknown_ones) {
+  told_.ends = {70, -5};
+  const MirroredTopic entry = after(Message::follow);
+  EXPECT_EQ(entry.stage, Stage::saving);
+  EXPECT_THAT(entry.cuts,
+              ::testing::ElementsAre(std::pair(PartitionIndex{0}, Offset{70}), std::pair(PartitionIndex{1}, Offset{0}),
+                                     std::pair(PartitionIndex{2}, Offset{0})));
+  EXPECT_TRUE(entry.cuts_by_epoch);
+  EXPECT_EQ(entry.complete_ms, told_.promoted_ms);
+  EXPECT_EQ(take(Message::follow).value().value().epoch_min, LeaderEpoch{100});
+  told_.promoted_ms = kNowMs + 1;
+  EXPECT_EQ(after(Message::follow).complete_ms, kNowMs);
+}
+
+TEST_F(HandOverDecisions, a_repeated_follow_cuts_neither_a_copy_nor_a_topic_that_was_promoted_since) {
+  put({.id = id_, .name = "t", .mirror = "back"});
+  EXPECT_TRUE(ignores(Message::follow));
+  put({.id = id_, .name = "t", .mirror = "back", .stage = Stage::promoted});
+  record(metadata::ConfigRecord{2, "t", std::string(metadata::kFirstEpoch), "100"});
+  EXPECT_TRUE(ignores(Message::follow));
+}
+
+TEST_F(HandOverDecisions, a_topic_that_the_new_primary_has_deleted_becomes_a_copy_and_keeps_its_records) {
+  told_.first_epoch = 0;
+  EXPECT_EQ(after(Message::follow).stage, Stage::copying);
+  EXPECT_TRUE(after(Message::follow).cuts.empty());
+  put({.id = id_, .name = "t", .mirror = "back", .stage = Stage::promoted, .promoted_ms = told_.promoted_ms + 1});
+  EXPECT_TRUE(ignores(Message::follow));
+}
+
+TEST_F(HandOverDecisions, a_message_that_is_owed_to_a_third_cluster_is_not_dropped_silently) {
+  put({.id = id_, .name = "t", .mirror = "m", .stage = Stage::promoted, .message = Message::follow});
+  EXPECT_TRUE(refuses(Message::refuse_writes, Errc::policy_violation));
+  const auto has_note = ::testing::ElementsAre(::testing::HasSubstr("mirror m was not told"));
+  EXPECT_THAT(after(Message::follow).notes, has_note);
+}
+
+TEST_F(HandOverDecisions, unknown_messages_and_unknown_or_internal_topics_change_nothing) {
+  EXPECT_TRUE(refuses(Message::none, Errc::invalid_argument));
+  told_.topic_id = Uuid::from_random(3, 4);
+  EXPECT_TRUE(ignores(Message::follow));
+  create("__consumer_offsets", told_.topic_id, 1);
+  EXPECT_TRUE(ignores(Message::follow));
 }
 
 }  // namespace

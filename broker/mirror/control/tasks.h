@@ -74,6 +74,9 @@ Task<Status> abandon_switch(Watch& watch);
 // At the source: returns the name of the mirror that has the topics now, or "", and adds warnings.
 Task<Result<std::string>> take_hand_over(const Context& context, const Request& request, std::string listener,
                                          Response& response);
+// What one message does to a topic of the source; no step if it has no effect. Pure. The next entry lacks its mirror.
+Result<std::optional<TopicStep>> step_for(const metadata::ClusterImage& image, const Request& request,
+                                          const Request::TopicHandOver& told, Timestamp now_ms);
 // Adds an obstacle unless the ends of the read-only topics are final.
 Task<Done> check_read_only(Watch& watch, const Request& request, Response& response);
 

@@ -1,6 +1,8 @@
 // Removes records that only this cluster has. The invariant: a log is truncated only after the records from the cut to
 // its end are committed in the saved topic, at the same offsets. A cut at kNoOffset copies a partition again, and saves
 // nothing, because the source has all its live records.
+#include "broker/mirror/control/truncation.h"
+
 #include <algorithm>
 
 #include "broker/base/strings.h"
@@ -10,8 +12,6 @@
 
 namespace millrace::mirror {
 namespace {
-
-using Cuts = std::map<PartitionIndex, Offset>;
 
 Task<Status> take_step(const Context& context, TopicStep step) {
   std::vector<TopicStep> steps;
@@ -23,11 +23,11 @@ Task<Status> take_step(const Context& context, TopicStep step) {
 Task<Result<bool>> save_partition(const Context& context, const metadata::ClusterImage& image,
                                   const MirroredTopic& entry, PartitionIndex index, const Survey& survey,
                                   TimePoint until) {
+  if (is_saved(entry, index, survey)) co_return true;
   const PartitionReport& own = *survey.find(entry.id, index);
   const PartitionReport* const saved = survey.find(entry.saved_in, index);
   if (saved == nullptr) co_return false;
   const Offset start = std::max(entry.cuts.at(index), own.log_start);
-  if (start >= own.log_end || (saved->high_watermark >= own.log_end && saved->log_start >= start)) co_return true;
   const auto leader_of = [&](const Uuid& id) {
     return image.find_partition(image.find_topic(id)->name, index)->leader;
   };
@@ -85,53 +85,13 @@ Task<Result<MirroredTopic>> with_whole_batches(const Context& context, const met
   co_return entry;
 }
 
-// A topic can be promoted until its truncation begins. So it must be able to finish, and to get back what it removes
-// without saving.
-Status check_truncation(const Watch& watch, const metadata::ClusterImage& image, const MirroredTopic& next,
-                        bool copies_again) {
-  const metadata::TopicImage& topic = *image.find_topic(next.id);
-  const bool can_copy = watch.has_reached_source && !watch.source_failure && !find_mirror(image, watch.name)->is_paused;
-  for (const auto& cut : next.cuts) {
-    const metadata::PartitionImage& partition = topic.partitions[static_cast<size_t>(cut.first.value())];
-    const metadata::RemoteLogPointer remote = find_remote_log(image, {metadata::tier_id_of(topic.config), cut.first});
-    const bool reaches_bucket = remote != nullptr && remote->end() > cut.second;
-    if ((copies_again || reaches_bucket) && !can_copy)
-      return Error{Errc::would_block, "topic " + next.name + " must be copied again, and waits until that is possible"};
-    if ((!next.cuts_by_epoch || reaches_bucket) && partition.isr.size() < partition.replicas.size())
-      return Error{Errc::would_block, name_of(next.name, cut.first) + " waits until all its replicas are in sync"};
-  }
-  return ok();
-}
-
 Task<Status> continue_saving(const Watch& watch, const metadata::ClusterImage& image, const MirroredTopic& entry,
                              const Survey& survey) {
   const Context& context = watch.context;
-  MirroredTopic next = entry;
-  next.cuts.clear();
-  Cuts to_save, diverged;
-  bool copies_some_again = false;
-  int64_t offsets = 0;
-  for (const auto& cut : entry.cuts) {
-    const PartitionReport* const report = survey.find(entry.id, cut.first);
-    if (report == nullptr || report->role != metadata::MirrorRole::copy)
-      co_return Error{Errc::would_block, name_of(entry.name, cut.first) + " waits for its leader"};
-    if (report->log_end <= cut.second) continue;
-    // Any replica may have dropped the value of a key in favour of one that is truncated now.
-    const bool copies_again = cut.second == kNoOffset || report->may_be_compacted;
-    next.cuts[cut.first] = copies_again ? Offset{0} : cut.second;
-    copies_some_again = copies_some_again || copies_again;
-    next.cuts_by_epoch = next.cuts_by_epoch && !copies_again;
-    if (cut.second != kNoOffset) diverged.insert(cut);
-    if (cut.second == kNoOffset || report->log_start == report->log_end) continue;
-    if (report->high_watermark < report->log_end)
-      co_return Error{Errc::would_block, name_of(entry.name, cut.first) + " waits for enough in-sync replicas"};
-    to_save.insert(cut);
-    offsets += report->log_end.value() - std::max(cut.second, report->log_start).value();
-  }
-  next.stage = next.cuts.empty() ? Stage::copying : Stage::truncating;
-  next.saved_in = {};
-  TopicStep step{entry, std::nullopt};
-  for (const auto& cut : entry.cuts) step.expected_epochs[cut.first] = survey.find(entry.id, cut.first)->leader_epoch;
+  CO_TRY_ASSIGN(TruncationPlan plan, plan_truncation(entry, survey));
+  TopicStep& step = plan.step;
+  MirroredTopic& next = plan.next;
+  const Cuts& to_save = plan.to_save;
   if (!to_save.empty()) {
     const metadata::TopicImage* const saved = image.find_topic(entry.saved_in);
     if (saved == nullptr) {
@@ -143,38 +103,27 @@ Task<Status> continue_saving(const Watch& watch, const metadata::ClusterImage& i
       Task<Status> created = context.change({metadata::CreateSavedTopic{entry.id}}, is_applied);
       co_return co_await created;
     }
-    bool is_saved = true;
+    bool are_saved = true;
     const TimePoint until = context.clock->now() + std::chrono::seconds(5);
     for (const auto& cut : to_save) {
       CO_TRY_ASSIGN(const bool is_done, co_await save_partition(context, image, entry, cut.first, survey, until));
-      is_saved = is_saved && is_done;
+      are_saved = are_saved && is_done;
     }
-    if (!is_saved) co_return ok();
-    add_note(next, "Only this cluster had " + std::to_string(offsets) + " offsets. Their records are saved in topic " +
-                       saved->name + ".");
+    if (!are_saved) co_return ok();
+    add_note(next, "Only this cluster had " + std::to_string(plan.offsets) +
+                       " offsets. Their records are saved in topic " + saved->name + ".");
   }
   if (std::any_of(entry.cuts.begin(), entry.cuts.end(), [](const auto& cut) { return cut.second == kNoOffset; }))
     add_note(next, "Partitions were copied again, because tombstones may have been missing.");
-  CO_TRY(check_truncation(watch, image, next, copies_some_again));
-  CO_TRY(co_await rewind_to_cuts(context, image, diverged, next));
+  const bool can_copy = watch.has_reached_source && !watch.source_failure && !find_mirror(image, watch.name)->is_paused;
+  CO_TRY(check_truncation(image, plan, can_copy));
+  CO_TRY(co_await rewind_to_cuts(context, image, plan.diverged, next));
   if (!to_save.empty()) {
     kLog.warn("saved the records that only this cluster has, and truncating them",
-              {{"topic", entry.name}, {"saved_in", image.find_topic(entry.saved_in)->name}, {"offsets", offsets}});
+              {{"topic", entry.name}, {"saved_in", image.find_topic(entry.saved_in)->name}, {"offsets", plan.offsets}});
   }
   step.next = std::move(next);
   co_return co_await take_step(context, std::move(step));
-}
-
-std::optional<TopicStep> end_of_truncation(const MirroredTopic& entry, const Survey& survey) {
-  TopicStep step{entry, entry};
-  for (const auto& cut : entry.cuts) {
-    const PartitionReport* const report = survey.find(entry.id, cut.first);
-    if (report == nullptr || !report->is_cut) return std::nullopt;
-    step.expected_epochs[cut.first] = report->leader_epoch;
-  }
-  step.next->stage = Stage::copying;
-  step.next->cuts.clear();
-  return step;
 }
 
 // Leaves out the partitions that are about to be copied again. Those need no tombstone from before that moment, which a
@@ -190,33 +139,103 @@ int64_t longest_lag_ms(const std::map<PartitionIndex, PartitionReport>& reports,
 
 }  // namespace
 
+Result<std::optional<TopicStep>> start_of_truncation(const metadata::ClusterImage& image, const MirroredTopic& entry,
+                                                     const Survey& survey, Timestamp surveyed_ms) {
+  const std::optional<TopicStep> nothing;
+  const auto reports = survey.topics.find(entry.id);
+  if (entry.stage != Stage::copying || reports == survey.topics.end()) return nothing;
+  MirroredTopic next = entry;
+  for (const auto& report : reports->second) {
+    if (report.second.halt == Halt::diverged) next.cuts[report.first] = report.second.diverged_at;
+    if (report.second.halt == Halt::lost_tombstone) next.cuts[report.first] = kNoOffset;
+  }
+  if (next.cuts.empty()) return nothing;
+  // All partitions are copied again if a cut reaches the bucket, so none may have diverged unnoticed.
+  const metadata::TopicImage* const topic = image.find_topic(entry.id);
+  const auto sound = std::count_if(reports->second.begin(), reports->second.end(),
+                                   [](const auto& each) { return each.second.is_checked; });
+  if (topic != nullptr && topic->config.contains(metadata::kTierId) &&
+      static_cast<size_t>(sound) + next.cuts.size() < topic->partitions.size())
+    return Error{Errc::timed_out,
+                 "some partitions of topic " + entry.name + " have not been compared with the source yet; try again"};
+  if (topic != nullptr && reports->second.size() == topic->partitions.size())
+    next.complete_ms = std::max(next.complete_ms, surveyed_ms - longest_lag_ms(reports->second, surveyed_ms));
+  next.stage = Stage::saving;
+  next.cuts_by_epoch = false;
+  return std::optional(TopicStep{entry, std::move(next)});
+}
+
+Result<TruncationPlan> plan_truncation(const MirroredTopic& entry, const Survey& survey) {
+  TruncationPlan plan{.step = {entry, std::nullopt}, .next = entry};
+  MirroredTopic& next = plan.next;
+  next.cuts.clear();
+  for (const auto& cut : entry.cuts) {
+    const PartitionReport* const report = survey.find(entry.id, cut.first);
+    if (report == nullptr || report->role != metadata::MirrorRole::copy)
+      return Error{Errc::would_block, name_of(entry.name, cut.first) + " waits for its leader"};
+    plan.step.expected_epochs[cut.first] = report->leader_epoch;
+    if (report->log_end <= cut.second) continue;
+    // Any replica may have dropped the value of a key in favour of one that is truncated now.
+    const bool copies_again = cut.second == kNoOffset || report->may_be_compacted;
+    next.cuts[cut.first] = copies_again ? Offset{0} : cut.second;
+    plan.copies_again = plan.copies_again || copies_again;
+    next.cuts_by_epoch = next.cuts_by_epoch && !copies_again;
+    if (cut.second != kNoOffset) plan.diverged.insert(cut);
+    if (cut.second == kNoOffset || report->log_start == report->log_end) continue;
+    if (report->high_watermark < report->log_end)
+      return Error{Errc::would_block, name_of(entry.name, cut.first) + " waits for enough in-sync replicas"};
+    plan.to_save.insert(cut);
+    plan.offsets += report->log_end.value() - std::max(cut.second, report->log_start).value();
+  }
+  next.stage = next.cuts.empty() ? Stage::copying : Stage::truncating;
+  next.saved_in = {};
+  return plan;
+}
+
+bool is_saved(const MirroredTopic& entry, PartitionIndex index, const Survey& survey) {
+  const PartitionReport& own = *survey.find(entry.id, index);
+  const Offset cut = entry.cuts.at(index), start = std::max(cut, own.log_start);
+  if (cut == kNoOffset || start >= own.log_end) return true;
+  const PartitionReport* const saved = survey.find(entry.saved_in, index);
+  return saved != nullptr && saved->high_watermark >= own.log_end && saved->log_start >= start;
+}
+
+Status check_truncation(const metadata::ClusterImage& image, const TruncationPlan& plan, bool can_copy) {
+  const MirroredTopic& next = plan.next;
+  const metadata::TopicImage& topic = *image.find_topic(next.id);
+  for (const auto& cut : next.cuts) {
+    const metadata::PartitionImage& partition = topic.partitions[static_cast<size_t>(cut.first.value())];
+    const metadata::RemoteLogPointer remote = find_remote_log(image, {metadata::tier_id_of(topic.config), cut.first});
+    const bool reaches_bucket = remote != nullptr && remote->end() > cut.second;
+    if ((plan.copies_again || reaches_bucket) && !can_copy)
+      return Error{Errc::would_block, "topic " + next.name + " must be copied again, and waits until that is possible"};
+    if ((!next.cuts_by_epoch || reaches_bucket) && partition.isr.size() < partition.replicas.size())
+      return Error{Errc::would_block, name_of(next.name, cut.first) + " waits until all its replicas are in sync"};
+  }
+  return ok();
+}
+
+std::optional<TopicStep> end_of_truncation(const MirroredTopic& entry, const Survey& survey) {
+  TopicStep step{entry, entry};
+  for (const auto& cut : entry.cuts) {
+    const PartitionReport* const report = survey.find(entry.id, cut.first);
+    if (report == nullptr || !report->is_cut) return std::nullopt;
+    step.expected_epochs[cut.first] = report->leader_epoch;
+  }
+  step.next->stage = Stage::copying;
+  step.next->cuts.clear();
+  return step;
+}
+
 Task<Status> begin_truncation(Watch& watch, const Selection& topics, Response& response) {
   const Timestamp surveyed_ms = watch.context.clock->wall_ms();
   const SurveyPointer survey = co_await watch.survey();
   const metadata::ImagePointer image = watch.context.image();
   std::vector<TopicStep> steps;
   for (const MirroredTopic* const entry : topics_of(*image, watch.name)) {
-    const auto reports = survey->topics.find(entry->id);
-    if (entry->stage != Stage::copying || !topics.has(entry->name) || reports == survey->topics.end()) continue;
-    MirroredTopic next = *entry;
-    for (const auto& report : reports->second) {
-      if (report.second.halt == Halt::diverged) next.cuts[report.first] = report.second.diverged_at;
-      if (report.second.halt == Halt::lost_tombstone) next.cuts[report.first] = kNoOffset;
-    }
-    if (next.cuts.empty()) continue;
-    // All partitions are copied again if a cut reaches the bucket, so none may have diverged unnoticed.
-    const metadata::TopicImage* const topic = image->find_topic(entry->id);
-    const auto sound = std::count_if(reports->second.begin(), reports->second.end(),
-                                     [](const auto& each) { return each.second.is_checked; });
-    if (topic != nullptr && topic->config.contains(metadata::kTierId) &&
-        static_cast<size_t>(sound) + next.cuts.size() < topic->partitions.size())
-      co_return Error{Errc::timed_out, "some partitions of topic " + entry->name +
-                                           " have not been compared with the source yet; try again"};
-    if (topic != nullptr && reports->second.size() == topic->partitions.size())
-      next.complete_ms = std::max(next.complete_ms, surveyed_ms - longest_lag_ms(reports->second, surveyed_ms));
-    next.stage = Stage::saving;
-    next.cuts_by_epoch = false;
-    steps.push_back({*entry, std::move(next)});
+    if (!topics.has(entry->name)) continue;
+    CO_TRY_ASSIGN(std::optional<TopicStep> step, start_of_truncation(*image, *entry, *survey, surveyed_ms));
+    if (step) steps.push_back(*std::move(step));
   }
   if (steps.empty())
     response.warnings.emplace_back("No partition has halted for a cause that a truncation would remove.");

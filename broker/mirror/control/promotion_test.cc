@@ -1,0 +1,234 @@
+#include "broker/mirror/control/promotion.h"
+
+#include <gmock/gmock.h>
+
+#include "broker/metadata/image/features.h"
+#include "broker/metadata/image/recovery.h"
+#include "broker/mirror/control/control_test_support.h"
+
+namespace millrace::mirror {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+
+// The copy t has one partition, which has all 100 records of the source.
+class PromotionDecisions : public ControlTest {
+ protected:
+  using Message = MirroredTopic::Message;
+  static constexpr PartitionIndex kFirst{0};
+  static constexpr Timestamp kNowMs = 50'000;
+
+  PromotionDecisions() {
+    create("t", id_, 1);
+    put(entry_);
+    report() = {.leader_epoch = LeaderEpoch{7},
+                .role = metadata::MirrorRole::copy,
+                .log_start = Offset{0},
+                .high_watermark = Offset{100},
+                .last_stable = Offset{100},
+                .log_end = Offset{100},
+                .inherited_end = Offset{100},
+                .is_checked = true,
+                .source_start = Offset{0},
+                .source_end = Offset{100},
+                .incomplete_ms = 0};
+  }
+
+  PartitionReport& report() { return survey_.topics[id_][kFirst]; }
+  Result<PromotionChoice> choose(Stage stage, bool is_forced) {
+    entry_.stage = stage;
+    put(entry_);
+    request_.force = is_forced;
+    response_ = {};
+    return choose_promoted(*context_.image(), watch_, request_, selection_of(request_).value(), response_);
+  }
+  std::string why(const Ends* ends) {
+    return why_behind(*context_.image(), watch_, view_, {id_, kFirst}, survey_.find(id_, kFirst), ends);
+  }
+  Result<TopicStep> planned(Timestamp switch_until_ms) {
+    return promoting_as_planned(*context_.image(), entry_, survey_, switch_until_ms, kNowMs);
+  }
+  std::vector<std::string> losses() { return losses_of(watch_, entry_, kFirst, survey_.find(id_, kFirst), ends_); }
+
+  MirroredTopic entry_{.id = id_, .name = "t", .mirror = "m"};
+  Survey survey_;
+  SourceView view_;
+  Ends ends_{{id_, {Offset{100}}}};
+  Request request_;
+  Response response_;
+};
+
+TEST_F(PromotionDecisions, only_copies_are_promoted) {
+  EXPECT_EQ(choose(Stage::copying, false).value().topics.size(), 1U);
+  EXPECT_THAT(response_.obstacles, IsEmpty());
+  EXPECT_THAT(choose(Stage::promoted, true).value().topics, IsEmpty());
+  EXPECT_THAT(choose(Stage::receiving, true).value().topics, IsEmpty());
+  record(metadata::RemoveTopicRecord{.id = id_});
+  EXPECT_THAT(choose(Stage::copying, true).value().topics, IsEmpty());
+  EXPECT_THAT(response_.warnings, ElementsAre(HasSubstr("its copy was deleted")));
+}
+
+TEST_F(PromotionDecisions, force_passes_the_saving_of_records_but_not_their_truncation) {
+  const auto is_refused = ElementsAre(HasSubstr("are being truncated"));
+  ASSERT_TRUE(choose(Stage::saving, false));
+  EXPECT_THAT(response_.obstacles, is_refused);
+  EXPECT_EQ(choose(Stage::saving, true).value().topics.size(), 1U);
+  EXPECT_THAT(response_.obstacles, IsEmpty());
+  ASSERT_TRUE(choose(Stage::truncating, true));
+  EXPECT_THAT(response_.obstacles, is_refused);
+}
+
+TEST_F(PromotionDecisions, only_force_makes_a_read_only_source_writable) {
+  EXPECT_THAT(choose(Stage::read_only, false).value().read_only, IsEmpty());
+  EXPECT_THAT(response_.obstacles, ElementsAre(HasSubstr("is read-only")));
+  const PromotionChoice choice = choose(Stage::read_only, true).value();
+  EXPECT_THAT(choice.topics, IsEmpty());
+  ASSERT_EQ(choice.read_only.size(), 1U);
+  EXPECT_FALSE(choice.read_only.front().next);
+}
+
+TEST_F(PromotionDecisions, a_selected_topic_that_is_not_copied_stops_a_planned_promotion) {
+  watch_.skipped["u"] = "it is too large";
+  const auto names_it = ElementsAre("Topic u is not copied: it is too large.");
+  ASSERT_TRUE(choose(Stage::copying, false));
+  EXPECT_THAT(response_.obstacles, names_it);
+  ASSERT_TRUE(choose(Stage::copying, true));
+  EXPECT_THAT(response_.obstacles, IsEmpty());
+  EXPECT_THAT(response_.warnings, names_it);
+  request_.topic_names = {"t"};
+  ASSERT_TRUE(choose(Stage::copying, false));
+  EXPECT_THAT(response_.obstacles, IsEmpty());
+}
+
+TEST_F(PromotionDecisions, a_selection_of_unknown_topics_is_an_error) {
+  request_.topic_names = {"u"};
+  const Result<PromotionChoice> choice = choose(Stage::copying, false);
+  ASSERT_FALSE(choice);
+  EXPECT_EQ(choice.error().code, Errc::invalid_config);
+}
+
+TEST_F(PromotionDecisions, a_partition_must_be_reported_compared_and_without_a_problem) {
+  EXPECT_EQ(why(&ends_), "");
+  report().is_checked = false;
+  EXPECT_EQ(why(&ends_), "it has not been compared with the source yet");
+  report().problem = "it has diverged";
+  EXPECT_EQ(why(&ends_), "it has diverged");
+  survey_.topics.clear();
+  EXPECT_EQ(why(&ends_), "its leader has not reported");
+}
+
+TEST_F(PromotionDecisions, a_partition_with_gaps_waits_for_the_check_of_its_keys) {
+  record(metadata::FeatureRecord{std::string(metadata::kVersionFeature), metadata::kCheckedCopiesLevel});
+  entry_.ends = {Offset{50}};
+  put(entry_);
+  EXPECT_EQ(why(&ends_), kKeysUnchecked);
+}
+
+TEST_F(PromotionDecisions, producers_are_paused_only_for_a_copy_that_is_close) {
+  report().source_end = Offset{200};
+  report().incomplete_ms = 5'000;
+  EXPECT_EQ(why(nullptr), "");
+  report().incomplete_ms = 6'000;
+  EXPECT_EQ(why(nullptr), "it lags by 6 s");
+}
+
+TEST_F(PromotionDecisions, the_committed_records_must_be_exactly_those_of_the_source) {
+  report().high_watermark = Offset{99};
+  EXPECT_THAT(why(&ends_), HasSubstr("up to offset 99, and the source ends at 100"));
+  report().high_watermark = Offset{100};
+  report().log_end = Offset{101};
+  EXPECT_NE(why(&ends_), "");
+  report().log_end = Offset{100};
+  report().source_start = Offset{1};
+  EXPECT_EQ(why(&ends_), "it has records that the source has deleted");
+}
+
+TEST_F(PromotionDecisions, a_partition_that_the_source_lacks_is_ready_only_while_it_is_empty) {
+  view_.topics["t"] = {};
+  report().is_checked = false;
+  report().problem = "the source lacks this partition";
+  EXPECT_EQ(why(&ends_), report().problem);
+  report().log_end = Offset{0};
+  EXPECT_EQ(why(&ends_), "");
+}
+
+TEST_F(PromotionDecisions, a_planned_promotion_holds_only_in_the_epochs_that_were_checked) {
+  const TopicStep step = planned(0).value();
+  EXPECT_EQ(step.expected, entry_);
+  EXPECT_EQ(step.next,
+            (MirroredTopic{.id = id_, .name = "t", .mirror = "m", .stage = Stage::promoted, .promoted_ms = kNowMs}));
+  EXPECT_EQ(step.expected_epochs.at(kFirst), LeaderEpoch{7});
+  survey_.topics.clear();
+  EXPECT_EQ(planned(0).value().expected_epochs.at(kFirst), kNoLeaderEpoch);
+}
+
+TEST_F(PromotionDecisions, a_switch_commits_only_while_its_own_refusal_of_writes_is_stored) {
+  entry_.message = Message::refuse_writes;
+  entry_.switch_until_ms = 60'000;
+  const MirroredTopic next = planned(60'000).value().next.value();
+  EXPECT_EQ(next.message, Message::follow);
+  EXPECT_TRUE(next.is_followed);
+  EXPECT_FALSE(planned(59'000));
+  entry_.message = Message::accept_writes;
+  EXPECT_FALSE(planned(60'000));
+}
+
+TEST_F(PromotionDecisions, a_source_that_will_not_follow_is_made_writable_again) {
+  entry_.stage = Stage::saving;
+  entry_.message = Message::refuse_writes;
+  entry_.ends = {Offset{50}};
+  entry_.cuts[kFirst] = Offset{60};
+  const MirroredTopic next = promoting(entry_, kNowMs, true, Message::none).next.value();
+  EXPECT_EQ(next.message, Message::accept_writes);
+  EXPECT_TRUE(next.was_forced);
+  EXPECT_THAT(next.ends, IsEmpty());
+  EXPECT_THAT(next.cuts, IsEmpty());
+}
+
+TEST_F(PromotionDecisions, a_forced_promotion_names_what_is_lost) {
+  EXPECT_THAT(losses(), IsEmpty());
+  ends_[id_] = {Offset{110}};
+  report().halt = Halt::lost_tombstone;
+  report().open_producer = ProducerId{4};
+  EXPECT_THAT(losses(), ElementsAre("Partition t-0 lacks offsets 100 to 109.", HasSubstr("may have keys"),
+                                    "The open transaction of producer 4 in t-0 is aborted."));
+  report().source_end = Offset{120};
+  report().halt = Halt::none;
+  entry_.ends = {Offset{50}};
+  EXPECT_THAT(losses(), ElementsAre(HasSubstr("100 to 119"), HasSubstr("may have keys"), HasSubstr("is aborted")));
+  survey_.topics.clear();
+  EXPECT_THAT(losses(), ElementsAre(HasSubstr("has no leader")));
+}
+
+TEST_F(PromotionDecisions, groups_that_would_skip_or_repeat_records_are_named) {
+  const std::vector<GroupHere> here{{"at-end", false, id_, {{kFirst, {Offset{100}}}}},
+                                    {"beyond", true, id_, {{kFirst, {Offset{101}}}}}};
+  EXPECT_THAT(groups_beyond_ends(here, survey_), ElementsAre("beyond"));
+
+  const SourceGroup::Commit early{Offset{5}, kNoLeaderEpoch, ""}, last{Offset{9}, kNoLeaderEpoch, ""};
+  watch_.groups["copied"].positions[{id_, kFirst}] = {.at_source = last, .copied = last};
+  watch_.groups["earlier"].positions[{id_, kFirst}] = {.at_source = last, .copied = early};
+  watch_.groups["elsewhere"].positions[{Uuid::from_random(3, 4), kFirst}] = {.at_source = last};
+  watch_.groups["never"].positions[{id_, kFirst}] = {.at_source = last};
+  for (auto& each : watch_.groups) each.second.is_selected = true;
+  watch_.groups["left-out"].positions[{id_, kFirst}] = {.at_source = last};
+  EXPECT_THAT(groups_behind_source(watch_, {id_}), ElementsAre("earlier", "never"));
+}
+
+TEST_F(PromotionDecisions, the_ends_are_stored_once_a_promoted_leader_has_committed_them) {
+  record(metadata::ConfigRecord{2, "t", std::string(metadata::kFirstEpoch), "7"});
+  const auto ends = [this] { return inherited_ends(*context_.image()->find_topic(id_), survey_); };
+  EXPECT_FALSE(ends());
+  report().role = metadata::MirrorRole::none;
+  EXPECT_EQ(ends(), ends_.at(id_));
+  report().high_watermark = Offset{99};
+  EXPECT_FALSE(ends());
+  report().high_watermark = Offset{100};
+  report().leader_epoch = LeaderEpoch{6};
+  EXPECT_FALSE(ends());
+}
+
+}  // namespace
+}  // namespace millrace::mirror
