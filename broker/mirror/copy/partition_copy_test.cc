@@ -4,6 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "broker/metadata/image/recovery.h"
+#include "broker/mirror/copy/fetcher.h"
+#include "broker/mirror/source/source_test_support.h"
 #include "broker/replication/manager/partition_manager_test_support.h"
 
 namespace millrace::mirror {
@@ -297,6 +299,88 @@ TEST_F(PartitionCopyTest, a_leader_truncates_only_as_the_metadata_says) {
   EXPECT_FALSE(log.append(kOwnEpoch.next(), batch_at(1, {"c"})));
   EXPECT_EQ(read("t"), Values{"a"});
 }
+
+// The source is a round trip of 100 ms away. Like Kafka with a slow bucket, it answers a large fetch without records.
+class DistantTieredSource : public PartitionCopyTest {
+ protected:
+  using Sizes = std::vector<int32_t>;  // in KiB
+  static constexpr Duration kOneWay = std::chrono::milliseconds(50);
+
+  protocol::FetchResponse respond(const protocol::FetchRequest& request) {
+    const auto& asked = request.topics.at(0).partitions.at(0);
+    sizes_.push_back(std::min(request.max_bytes, asked.partition_max_bytes) / 1024);
+    protocol::FetchResponse response;
+    response.throttle_time_ms = throttle_ms_;
+    response.responses.emplace_back().topic_id = entry_.source_id;
+    auto& data = response.responses.back().partitions.emplace_back();
+    data.high_watermark = end_;
+    data.log_start_offset = 0;
+    if (sizes_.back() <= readable_kib_ && asked.fetch_offset < end_) data.records = batch_at(asked.fetch_offset, {"a"});
+    return response;
+  }
+
+  // Lets a fetcher copy the partition for this time, and returns the sizes that it has asked for. Call it once.
+  Sizes fetch_for(Duration time, bool is_millrace = false) {
+    record(metadata::MirrorRecord{"m", std::make_shared<const Mirror>(Mirror{.name = "m"})});
+    images_.publish(builder_.image());
+    context_.images = &images_;
+    context_.loop = loop_.get();
+    FakeSource source(network_, *loop_);
+    source.serve<protocol::FetchRequest>([this](const protocol::FetchRequest& request) { return respond(request); });
+    const auto access = std::make_shared<SourceAccess>();
+    access->transport.network = &network_;
+    access->transport.loop = loop_.get();
+    Pace pace{.round_trip = 2 * kOneWay};
+    Fetcher fetcher(context_, pace, "m", BrokerId{0}, source.address, access, is_millrace);
+    fetcher.add(std::move(copy_));
+    scheduler_.run_for(time);
+    return sizes_;
+  }
+  static Sizes changes(Sizes sizes) {
+    sizes.erase(std::unique(sizes.begin(), sizes.end()), sizes.end());
+    return sizes;
+  }
+  void expect_one_size(bool is_millrace = false) {
+    const Sizes sizes = fetch_for(std::chrono::seconds(5), is_millrace);
+    EXPECT_GT(sizes.size(), 1U);
+    EXPECT_EQ(changes(sizes), Sizes{1024});
+  }
+
+  io::sim::SimNetwork network_{scheduler_, {.delay_min = kOneWay, .delay_max = kOneWay, .cut_anywhere = false}};
+  metadata::ImageStore images_;
+  int32_t readable_kib_ = 200;
+  int32_t throttle_ms_ = 0;
+  int64_t end_ = 3;
+  Sizes sizes_;
+};
+
+TEST_F(DistantTieredSource, fetches_are_halved_until_the_records_arrive) {
+  EXPECT_EQ(changes(fetch_for(std::chrono::seconds(5))), (Sizes{1024, 512, 256, 128}));
+  EXPECT_EQ(read("t"), (Values{"a", "a", "a"}));
+}
+
+TEST_F(DistantTieredSource, a_larger_fetch_is_tried_again_after_half_a_minute) {
+  end_ = 1'000'000;
+  EXPECT_EQ(changes(fetch_for(std::chrono::seconds(45))), (Sizes{1024, 512, 256, 128, 256, 128}));
+}
+
+TEST_F(DistantTieredSource, fetches_keep_a_minimum_size_and_skip_no_offset) {
+  readable_kib_ = 0;
+  EXPECT_EQ(changes(fetch_for(std::chrono::seconds(5))), (Sizes{1024, 512, 256, 128, 64}));
+  EXPECT_EQ(offsets().log_end, Offset{0});
+}
+
+TEST_F(DistantTieredSource, a_copy_that_has_all_records_keeps_its_fetch_size) {
+  end_ = 0;
+  expect_one_size();
+}
+
+TEST_F(DistantTieredSource, a_quota_does_not_lower_the_fetch_size) {
+  throttle_ms_ = 10;
+  expect_one_size();
+}
+
+TEST_F(DistantTieredSource, an_empty_answer_of_millrace_does_not_lower_the_fetch_size) { expect_one_size(true); }
 
 }  // namespace
 }  // namespace millrace::mirror
