@@ -1,4 +1,4 @@
-// Copies the offsets of the source's groups. For a share group, that is its first unfinished record.
+// Copies the offsets of the source's groups. Queues move, too: for a share group, that is its first unfinished record.
 #include <algorithm>
 #include <list>
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "broker/base/ensure.h"
 #include "broker/base/printable.h"
 #include "broker/base/strings.h"
 #include "broker/metadata/image/recovery.h"
@@ -20,6 +21,7 @@ void add_bounded(std::vector<std::string>& lines, std::string line) {
 
 TopicStep promoting(const MirroredTopic& entry, Timestamp now_ms, bool is_forced, MirroredTopic::Message message) {
   using Message = MirroredTopic::Message;
+  ENSURE(entry.stage == Stage::copying || (entry.stage == Stage::saving && is_forced));
   MirroredTopic next = entry;
   next.stage = Stage::promoted;
   next.promoted_ms = now_ms;
@@ -164,6 +166,7 @@ Task<Done> Promotion::name_misplaced_groups() {
 }
 
 Task<Status> Promotion::commit(std::vector<TopicStep> steps) {
+  ENSURE(!is_blocked());
   CO_TRY(co_await context_.step_topics(std::move(steps)));
   for (const MirroredTopic* const entry : topics_) response_.promoted.push_back(entry->name);
   kLog.info("promoted the topics of a mirror",

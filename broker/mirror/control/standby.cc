@@ -165,7 +165,8 @@ Result<std::optional<TopicStep>> step_for(const metadata::ClusterImage& image, c
                      .since_ms = is_own ? entry->since_ms : now_ms,
                      .told_at = told_at};
   if (message == Message::follow && told.first_epoch == 0) {
-    // The new primary has deleted the topic. The copy keeps its records, and halts.
+    // A standby acknowledges nothing, even if the new primary has deleted the topic. The copy keeps its records, and
+    // halts.
     if (entry != nullptr && entry->promoted_ms > told.promoted_ms) return nothing;
     next.stage = Stage::copying;
   } else if (message == Message::follow) {

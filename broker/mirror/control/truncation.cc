@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "broker/base/ensure.h"
 #include "broker/base/strings.h"
 #include "broker/metadata/image/tiers.h"
 #include "broker/mirror/control/tasks.h"
@@ -117,6 +118,7 @@ Task<Status> continue_saving(const Watch& watch, const metadata::ClusterImage& i
     add_note(next, "Partitions were copied again, because tombstones may have been missing.");
   const bool can_copy = watch.has_reached_source && !watch.source_failure && !find_mirror(image, watch.name)->is_paused;
   CO_TRY(check_truncation(image, plan, can_copy));
+  for (const auto& cut : next.cuts) ENSURE(is_saved(entry, cut.first, survey));
   CO_TRY(co_await rewind_to_cuts(context, image, plan.diverged, next));
   if (!to_save.empty()) {
     kLog.warn("saved the records that only this cluster has, and truncating them",
@@ -209,6 +211,7 @@ Status check_truncation(const metadata::ClusterImage& image, const TruncationPla
     const bool reaches_bucket = remote != nullptr && remote->end() > cut.second;
     if ((plan.copies_again || reaches_bucket) && !can_copy)
       return Error{Errc::would_block, "topic " + next.name + " must be copied again, and waits until that is possible"};
+    // A discarded copy never returns: a replica that misses such a cut could not recognize its old records later.
     if ((!next.cuts_by_epoch || reaches_bucket) && partition.isr.size() < partition.replicas.size())
       return Error{Errc::would_block, name_of(next.name, cut.first) + " waits until all its replicas are in sync"};
   }

@@ -152,8 +152,8 @@ Status PartitionCopy::check_tombstones(const State& state) {
   return Errc::conflict;
 }
 
-// The source has compacted offsets between the copy's end and `end`. Its settings may have changed, so the time alone
-// proves nothing.
+// A copy that may have missed a tombstone halts. The source has compacted offsets between the copy's end and `end`. Its
+// settings may have changed, so the time alone proves nothing, and the gap is stored for a later check of the keys.
 Status PartitionCopy::check_gap(const State& state, Offset end) {
   TRY(check_tombstones(state));
   if (!gaps_to_ || end <= *gaps_to_) return ok();
