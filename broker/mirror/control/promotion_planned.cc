@@ -208,7 +208,7 @@ Task<Result<bool>> Promotion::stands_still(const Ends& ends) {
     obstacle("Partition " + name_of(entry.name, index) + " still grows at the source" +
              (is_known ? ", written by " + join(report->producers, " and ", name) : "") + ".");
   });
-  co_return false;
+  co_return !is_blocked();  // The only difference may be an empty partition that the copy already has.
 }
 
 Task<Status> Promotion::copy_last_offsets() {

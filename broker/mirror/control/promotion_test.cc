@@ -5,6 +5,8 @@
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/recovery.h"
 #include "broker/mirror/control/control_test_support.h"
+#include "broker/protocol/messages/describe_configs.h"
+#include "broker/protocol/messages/list_offsets.h"
 
 namespace millrace::mirror {
 namespace {
@@ -228,6 +230,56 @@ TEST_F(PromotionDecisions, the_ends_are_stored_once_a_promoted_leader_has_commit
   report().high_watermark = Offset{100};
   report().leader_epoch = LeaderEpoch{6};
   EXPECT_FALSE(ends());
+}
+
+// The source is not Millrace, and has one record more than the copy. Only the copy has a second, empty partition.
+class PlannedPromotion : public PromotionDecisions {
+ protected:
+  PlannedPromotion() {
+    constexpr LeaderEpoch kEpoch{30};
+    const metadata::PartitionImage led{
+        .leader = kLeader, .leader_epoch = kEpoch, .replicas = {kLeader}, .isr = {kLeader}};
+    record(metadata::PartitionChangeRecord{id_, kFirst, led});
+    record(metadata::PartitionRecord{id_, kFirst.next(), led});
+    report().leader_epoch = kEpoch;
+    PartitionReport& empty = survey_.topics[id_][kFirst.next()] = report();
+    empty.high_watermark = empty.last_stable = empty.log_end = empty.source_end = Offset{0};
+    show_at_source("t", id_);
+    server_.serve<protocol::DescribeConfigsRequest>([](const auto&) { return protocol::DescribeConfigsResponse(); });
+    server_.serve<protocol::ListOffsetsRequest>([this](const auto& request) { return list_ends(request); });
+    context_.network = &network_;
+    context_.config.static_values = &static_values_;
+    context_.call_broker = [this](BrokerId, Step, const Bytes&, Duration, const auto& done) {
+      done(metadata::encode_value(SurveyResponse{survey_.topics, {}}));
+    };
+    context_.change_metadata = [this](const metadata::ChangeMirrors& command, const auto& done) {
+      for (const TopicStep& step : std::get<metadata::StepTopics>(command.change).steps) put(step.next.value());
+      done(ok());
+    };
+    request_.topic_names = {"t"};
+  }
+
+  // The source gets the second partition after its first answer.
+  protocol::ListOffsetsResponse list_ends(const protocol::ListOffsetsRequest& request) {
+    protocol::ListOffsetsResponse response;
+    response.topics.emplace_back().name = "t";
+    for (const auto& asked : request.topics.at(0).partitions) {
+      auto& told = response.topics.back().partitions.emplace_back();
+      told.partition_index = asked.partition_index;
+      told.offset = asked.partition_index == 0 ? 101 : 0;
+    }
+    at_source_.topics.front().partitions.resize(2);
+    at_source_.topics.front().partitions.back().partition_index = 1;
+    return response;
+  }
+
+  ConfigValues static_values_;
+};
+
+TEST_F(PlannedPromotion, it_waits_for_the_last_record_even_if_the_source_gets_a_partition_meanwhile) {
+  const Response response = run(promote(watch_, request_)).value();
+  EXPECT_THAT(response.obstacles, ElementsAre(HasSubstr("up to offset 100, and the source ends at 101")));
+  EXPECT_EQ(find_mirrored(*context_.image(), id_)->stage, Stage::copying);
 }
 
 }  // namespace
