@@ -154,10 +154,9 @@ Result<std::optional<TopicStep>> start_of_truncation(const metadata::ClusterImag
   if (next.cuts.empty()) return nothing;
   // All partitions are copied again if a cut reaches the bucket, so none may have diverged unnoticed.
   const metadata::TopicImage* const topic = image.find_topic(entry.id);
-  const auto sound = std::count_if(reports->second.begin(), reports->second.end(),
-                                   [](const auto& each) { return each.second.is_checked; });
+  const auto is_known = [&](const auto& each) { return each.second.is_checked || next.cuts.contains(each.first); };
   if (topic != nullptr && topic->config.contains(metadata::kTierId) &&
-      static_cast<size_t>(sound) + next.cuts.size() < topic->partitions.size())
+      static_cast<size_t>(std::ranges::count_if(reports->second, is_known)) < topic->partitions.size())
     return Error{Errc::timed_out,
                  "some partitions of topic " + entry.name + " have not been compared with the source yet; try again"};
   if (topic != nullptr && reports->second.size() == topic->partitions.size())

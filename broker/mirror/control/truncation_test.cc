@@ -104,6 +104,15 @@ TEST_F(TruncationDecisions, a_tiered_topic_waits_until_all_other_partitions_are_
   EXPECT_TRUE(start());
 }
 
+// A partition in which the check of keys has found a deleted one stays compared.
+TEST_F(TruncationDecisions, a_halted_partition_does_not_stand_in_for_one_that_is_not_compared) {
+  tier_to(50);
+  first().halt = Halt::lost_tombstone;
+  EXPECT_TRUE(start());
+  second().is_checked = false;
+  EXPECT_FALSE(start());
+}
+
 TEST_F(TruncationDecisions, tombstones_are_needed_since_the_longest_lag_of_the_partitions_that_stay) {
   entry_.complete_ms = 1'000;
   first().halt = Halt::lost_tombstone;
