@@ -164,6 +164,9 @@ Result<std::optional<TopicStep>> step_for(const metadata::ClusterImage& image, c
                      .stage = Stage::read_only,
                      .since_ms = is_own ? entry->since_ms : now_ms,
                      .told_at = told_at};
+  if (owes_message)
+    add_note(next,
+             "The source of mirror " + entry->mirror + " was not told of the promotion, and may still accept writes.");
   if (message == Message::follow && told.first_epoch == 0) {
     // A standby acknowledges nothing, even if the new primary has deleted the topic. The copy keeps its records, and
     // halts.
@@ -172,9 +175,6 @@ Result<std::optional<TopicStep>> step_for(const metadata::ClusterImage& image, c
   } else if (message == Message::follow) {
     // This cluster has been promoted since.
     if (LeaderEpoch{told.first_epoch} <= first_epoch_of(*topic)) return nothing;
-    if (owes_message)
-      add_note(next, "The source of mirror " + entry->mirror +
-                         " was not told of the promotion, and may still accept writes.");
     next.stage = Stage::saving;
     next.complete_ms = std::min(told.promoted_ms, now_ms);
     next.cuts_by_epoch = true;

@@ -179,6 +179,8 @@ TEST_F(HandOverDecisions, a_message_that_is_owed_to_a_third_cluster_is_not_dropp
   EXPECT_TRUE(refuses(Message::refuse_writes, Errc::policy_violation));
   const auto has_note = ::testing::ElementsAre(::testing::HasSubstr("mirror m was not told"));
   EXPECT_THAT(after(Message::follow).notes, has_note);
+  told_.first_epoch = 0;
+  EXPECT_THAT(after(Message::follow).notes, has_note);
 }
 
 TEST_F(HandOverDecisions, unknown_messages_and_unknown_or_internal_topics_change_nothing) {
