@@ -1,6 +1,7 @@
-"""The largest schemas that the registry takes stay within a bound on memory, and its metric covers writes."""
+"""The registry takes its largest schemas under a cap on memory, and its metric covers writes."""
 
 import re
+import resource
 import unittest
 from pathlib import Path
 
@@ -30,17 +31,21 @@ def shapes(tag):
 
 
 class Memory(RegistryTest):
-    def test_the_largest_schemas_are_registered_and_compared(self):
+    def test_the_largest_schemas_are_registered_and_compared_under_a_memory_cap(self):
         self.start()
 
-        def peak():
-            return int(re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{self.broker.process.pid}/status").read_text())[1]) >> 10
+        def kib(name):
+            return int(re.search(rf"{name}:\s*(\d+)", Path(f"/proc/{self.broker.process.pid}/status").read_text())[1])
 
-        before = peak()
+        # The kernel refuses allocations beyond RLIMIT_DATA, which needs no privileges. That limit also counts the whole
+        # stacks of threads, whose number depends on the machine, so the cap lies above what the idle broker has mapped.
+        cap = (kib("VmData") << 10) + (GROWTH_MIB_MAX << 20)
+        resource.prlimit(self.broker.process.pid, resource.RLIMIT_DATA, (cap, cap))
+        before = kib("VmHWM")
         for number, ((kind, first), (_, second)) in enumerate(zip(shapes("A"), shapes("B"), strict=True)):
             self.rest.register(f"s{number}", first, schemaType=kind)
             self.assertIn(self.rest.offer(f"s{number}", second, "?normalize=true", schemaType=kind)[0], (200, 409, 42209))
-        self.assertLess(peak() - before, GROWTH_MIB_MAX)
+        self.assertLess(kib("VmHWM") - before, GROWTH_MIB_MAX << 10)
 
 
 class Availability(RegistryTest):
