@@ -67,6 +67,7 @@ std::vector<std::string> metadata_for_point(const metadata::ClusterImage& image)
   return records;
 }
 
+// A discarded copy never returns with a restore.
 void drop_earlier_copies(const metadata::ClusterImage& before, const metadata::ClusterImage& now,
                          PartitionBackups& partitions) {
   for (const metadata::TopicChange& change : metadata::TopicChanges::between(before, now)) {

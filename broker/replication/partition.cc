@@ -79,7 +79,7 @@ Status Partition::check_appendable(Acks acks) const {
 }
 
 // A producer that repeats one of its batches learns that the log has it. That is not safe in a copy, whose producers
-// belong to another cluster.
+// belong to another cluster, so a standby acknowledges nothing.
 Status Partition::check_writable(const protocol::BatchHeader* batch) const {
   if (config_.is_writable()) return ok();
   if (config_.is_copy())

@@ -72,6 +72,7 @@ TransactionDecision<ProducerReply> decide_end(const Transactions& state, const E
   if (known == nullptr) return refuse(ErrorCode::invalid_producer_id_mapping);
   const bool is_open =
       known->state == TransactionState::ongoing && known->producer == command.producer && known->epoch == command.epoch;
+  // A standby acknowledges nothing, not even the commit of records that it took while it was the primary.
   const auto has_lost = [&](const auto& each) { return has_yielded(each.first, known->started_at); };
   if (command.commits && is_open && has_yielded && std::ranges::any_of(known->partitions, has_lost))
     return refuse(command.raises_epoch ? ErrorCode::transaction_abortable : ErrorCode::invalid_txn_state);

@@ -91,6 +91,7 @@ Status Log::State::create_or_check_directory() {
     return Error{Errc::cluster_mismatch, path + " names topic id " + id->to_string() + ", not " +
                                              options.topic_id.to_string() + " of topic " + options.topic};
   }
+  // A discarded copy never returns, even if this broker was down when it was deleted. Its topic ID is the same.
   if (!options.copy_id.is_zero()) {
     const std::string copy = io::join_path(options.directory, std::string(kCopyPrefix) + options.copy_id.to_string());
     TRY_ASSIGN(const bool is_same_copy, fs.exists(copy));
