@@ -26,6 +26,7 @@ class DiskWaitTest : public testing::DataPlaneTest, private io::DiskThreads {
     for (int32_t index = 0; index < partitions; ++index) {
       append("t", {std::string(record_bytes, 'x')}, index);
       ASSERT_TRUE(machine_.flusher.flush_now(*partition("t", index)));
+      ASSERT_TRUE(partition("t", index)->enforce_retention());  // The next read verifies the records.
     }
     machine_.fs.evict();
     machine_.fs.on_disk_read([this](const std::string& path) {
