@@ -43,8 +43,9 @@ struct PartitionReport {
   uint64_t bytes = 0;
   int64_t local_offsets = 0;                 // that `bytes` hold
   ProducerId open_producer = kNoProducerId;  // of the oldest open transaction
-  bool may_be_compacted = false;             // now or earlier
-  bool is_cut = false;                       // the truncation that the metadata asks for is complete
+  // Now or earlier. Also set if a pending truncation needs a whole new copy because of uploaded transactions.
+  bool may_be_compacted = false;
+  bool is_cut = false;  // the truncation that the metadata asks for is complete
 
   // The remaining fields are set only while the partition is copied.
   bool is_checked = false;  // the source has confirmed the end of the copy

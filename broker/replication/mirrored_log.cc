@@ -4,6 +4,7 @@
 
 #include "broker/io/cached_reads.h"
 #include "broker/metadata/image/mirrors.h"
+#include "broker/replication/tiered_log.h"
 #include "broker/storage/compaction/batch_filter.h"
 #include "broker/storage/producers/producer_state.h"
 
@@ -105,6 +106,20 @@ Result<bool> MirroredLog::truncate(LeaderEpoch epoch) {
   if (partition_.log().log_end() <= to) return false;
   TRY(partition_.give_up_records(lock, to));
   return true;
+}
+
+Result<bool> MirroredLog::would_reopen_uploaded(Offset at) const {
+  const metadata::RemoteLogPointer remote = partition_.tier().remote_log();
+  const io::WaitsForDisk waits;  // as the truncation itself does
+  const auto look = [&]() -> Result<bool> {
+    PartitionAccess::Lock lock(partition_);
+    if (!partition_.is_open()) return Errc::not_leader;
+    storage::Log& log = partition_.log();
+    if (!partition_.config().log.is_tiered() || at < log.local_start() || at >= log.log_end()) return false;
+    TRY_ASSIGN(const Offset first, log.first_open_at(at));
+    return first < std::min(at, std::max(log.segment_start(at), remote != nullptr ? remote->end() : Offset{0}));
+  };
+  return io::wait_unlocked(look);
 }
 
 bool MirroredLog::is_followed(bool by_all) const {

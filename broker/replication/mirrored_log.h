@@ -54,6 +54,9 @@ class MirroredLog {
   // Truncates the log as PartitionConfig::cut_of() says, even if the records are committed. Returns whether that has
   // changed the log; the caller then writes the checkpoints.
   Result<bool> truncate(LeaderEpoch epoch);
+  // Whether a truncation to `at` would remove the marker of a transaction whose records are in the bucket, or may be
+  // uploaded first. Their objects state its outcome, which the source may have decided differently.
+  Result<bool> would_reopen_uploaded(Offset at) const;
   // Whether all replicas, or all that are in sync, have a prefix of the leader's log.
   bool is_followed(bool by_all) const;
 

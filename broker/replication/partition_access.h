@@ -24,6 +24,7 @@ class PartitionAccess {
   // For clang's analysis, this is the mutex of any partition. A thread never holds more than one of them.
   Mutex& mutex() const MILLRACE_THREAD_ANNOTATION(lock_returned(&Partition::mutex_)) { return partition_.mutex_; }
   const TopicPartition& id() const { return partition_.id_; }
+  const TieredLog& tier() const { return partition_.tier(); }
   Clock& clock() const { return partition_.clock_; }
 
   bool is_open() const REQUIRES(mutex()) { return partition_.log_ != nullptr; }

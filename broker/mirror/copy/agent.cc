@@ -21,6 +21,7 @@ ProducerId oldest_open_producer(const replication::Partition& partition) {
 
 void Agent::apply(const metadata::ClusterImage& image) {
   std::erase_if(copiers_, [&](const auto& each) { return find_mirror(image, each.first) == nullptr; });
+  std::erase_if(checked_cuts_, [&](const auto& each) { return find_mirrored(image, each.first.first) == nullptr; });
   for (const auto& each : mirrors_of(image).by_name)
     copiers_.try_emplace(each.first, context_, settings_, each.first).first->second.apply(image);
 }
@@ -35,6 +36,17 @@ bool Agent::truncate(replication::MirroredLog& log, LeaderEpoch epoch, bool by_e
   const Result<bool> has_changed = log.truncate(epoch);
   if (!has_changed || *has_changed) context_.partitions->note_truncation();
   return has_changed && context_.partitions->write_checkpoints_after_truncation() && log.is_followed(!by_epoch);
+}
+
+// The answer is remembered, because it takes a scan of a segment, and a copy can stay halted for days.
+bool Agent::reopens_uploaded(const PartitionId& id, const replication::MirroredLog& log, LeaderEpoch epoch,
+                             Offset cut) {
+  const auto known = checked_cuts_.find(id);
+  if (known != checked_cuts_.end() && known->second.epoch == epoch && known->second.cut == cut)
+    return known->second.reopens;
+  const Result<bool> reopens = log.would_reopen_uploaded(cut);
+  if (reopens) checked_cuts_[id] = {epoch, cut, *reopens};
+  return !reopens || *reopens;
 }
 
 SurveyResponse Agent::survey(const SurveyRequest& request) {
@@ -73,6 +85,13 @@ SurveyResponse Agent::survey(const SurveyRequest& request) {
                 .may_be_compacted = state->is_compacted || offsets.cleaned_to > offsets.log_start,
                 .is_cut = is_cut && state->leader_epoch == topic->partitions[i].leader_epoch};
       if (copier != copiers_.end()) copier->second.report({entry->id, index}, report);
+      // This broker's metadata may not have the stage yet that follows a divergence.
+      const bool is_saving = entry->stage == Stage::saving && entry->cuts.contains(index);
+      const Offset cut = is_saving                       ? entry->cuts.at(index)
+                         : report.halt == Halt::diverged ? report.diverged_at
+                                                         : kNoOffset;
+      if (cut != kNoOffset && !report.may_be_compacted)
+        report.may_be_compacted = reopens_uploaded({entry->id, index}, log, state->leader_epoch, cut);
     }
   }
   return response;

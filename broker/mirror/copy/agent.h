@@ -19,12 +19,19 @@ class Agent {
 
  private:
   SurveyResponse survey(const SurveyRequest& request);
+  struct CheckedCut {
+    LeaderEpoch epoch;
+    Offset cut;
+    bool reopens = false;
+  };
+  bool reopens_uploaded(const PartitionId& id, const replication::MirroredLog& log, LeaderEpoch epoch, Offset cut);
   bool truncate(replication::MirroredLog& log, LeaderEpoch epoch, bool by_epoch) const;
   Result<Offset> save(const SaveRequest& request) const;
 
   const Context& context_;
   SettingsStore& settings_;
   std::map<std::string, Copier> copiers_;
+  std::map<PartitionId, CheckedCut> checked_cuts_;
 };
 
 }  // namespace millrace::mirror

@@ -213,6 +213,9 @@ class Log {
   // Removes the uploaded segments that local.retention.* does not keep, and more until it has freed `bytes`.
   Result<RetentionWork> evict(Offset uploaded_to, uint64_t bytes = 0);
   Result<LogHistory> history_at(Offset segment_base);
+  // Where the oldest transaction begins that a truncation to `at` would leave open; `at` if there is none. `at` must
+  // not lie below the local start.
+  Result<Offset> first_open_at(Offset at);
   // Like start_over(at), but the records in [start, at) remain part of the log, because the bucket has them. After a
   // failure or a crash, the log may be empty at `start`.
   Status skip_to(Offset start, Offset at, const LogHistory& history);

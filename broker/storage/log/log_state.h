@@ -193,6 +193,7 @@ struct Log::State {
   Status drop_tiered(Offset to);  // call it before the local records below `to` are deleted
   Status continue_at(Offset at, const LogHistory& history);
   Result<int64_t> age_ms(Segment& segment);
+  Result<ProducerState> producers_at(Offset at);
 
   // log_retention.cc
   Status cut(Offset to);

@@ -184,33 +184,46 @@ Result<Log::RetentionWork> Log::evict(Offset uploaded_to, uint64_t bytes) {
   return work;
 }
 
-Result<LogHistory> Log::history_at(Offset segment_base) {
-  State& state = *state_;
-  const Timestamp now = state.options.clock->wall_ms();
-  const size_t last = state.segment_of(segment_base);
-  if (state.segments[last]->base() != segment_base) return Error{Errc::corrupt, state.name() + " has lost records"};
-  // If the snapshot is lost or damaged, an earlier one and the batches after it give the same state.
-  ProducerState producers;
+// If a snapshot is lost or damaged, an earlier one and the batches after it give the same state.
+Result<ProducerState> Log::State::producers_at(Offset at) {
+  const Timestamp now = options.clock->wall_ms();
+  const size_t last = segment_of(at);
+  ProducerState found;
   size_t first = last + 1;
   while (first > 0) {
-    const Offset at = state.segments[--first]->base();
-    const auto text = io::read_small_file(state.fs, segment_path(state.place, at, kSnapshotSuffix));
+    const Offset base = segments[--first]->base();
+    const auto text = io::read_small_file(fs, segment_path(place, base, kSnapshotSuffix));
     if (!text && text.error().code != Errc::not_found) return text.error();
     if (!text) continue;
-    if (Result<ProducerState> parsed = ProducerState::parse(*text, now, at)) {
-      producers = *std::move(parsed);
+    if (Result<ProducerState> parsed = ProducerState::parse(*text, now, base)) {
+      found = *std::move(parsed);
       break;
     }
   }
-  for (; first < last; ++first) {
-    Segment& segment = *state.segments[first];
-    TRY(segment.for_each_batch(segment.base(), [&](const protocol::BatchHeader& header, const auto& marker) {
-      producers.update(header, now, marker);
-      producers.limit(state.options.producers_max);
-    }));
-  }
+  const auto add = [&](const protocol::BatchHeader& header, const auto& marker) {
+    found.update(header, now, marker);
+    found.limit(options.producers_max);
+  };
+  for (; first <= last && segments[first]->base() < at; ++first)
+    TRY(segments[first]->for_each_batch(segments[first]->base(), add, at));
+  return found;
+}
+
+Result<LogHistory> Log::history_at(Offset segment_base) {
+  State& state = *state_;
+  if (state.segments[state.segment_of(segment_base)]->base() != segment_base)
+    return Error{Errc::corrupt, state.name() + " has lost records"};
+  TRY_ASSIGN(ProducerState producers, state.producers_at(segment_base));
   producers.forget_before(segment_base);
   return LogHistory{producers.format(), state.epochs.format(segment_base)};
+}
+
+Result<Offset> Log::first_open_at(Offset at) {
+  TRY_ASSIGN(const ProducerState producers, state_->producers_at(at));
+  for (const ActiveProducer& one : producers.active()) {
+    if (one.transaction_start != kNoOffset) at = std::min(at, one.transaction_start);
+  }
+  return at;
 }
 
 // The log is empty. The file of the new segment comes last, because a start without segments ignores the other files.

@@ -65,6 +65,18 @@ TEST_F(LogTransactions, committed_readers_stop_at_the_first_open_transaction) {
   EXPECT_EQ(aborted(), Aborted{});
 }
 
+TEST_F(LogTransactions, a_truncation_would_leave_open_the_transactions_whose_markers_it_removes) {
+  ASSERT_TRUE(write(1, 0));  // 0
+  ASSERT_TRUE(write(2, 0));  // 1
+  ASSERT_TRUE(log().begin_segment());
+  ASSERT_TRUE(end(1, true));   // 2
+  ASSERT_TRUE(end(2, false));  // 3
+  append(BatchSpec{.values = {"plain"}});
+  EXPECT_EQ(*log().first_open_at(Offset{2}), Offset{0});
+  EXPECT_EQ(*log().first_open_at(Offset{3}), Offset{1});
+  EXPECT_EQ(*log().first_open_at(Offset{4}), Offset{4});
+}
+
 TEST_F(LogTransactions, a_marker_counts_once_it_is_committed) {
   ASSERT_TRUE(write(1, 0));
   ASSERT_TRUE(end(1, true));
