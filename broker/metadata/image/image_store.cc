@@ -1,5 +1,9 @@
 #include "broker/metadata/image/image_store.h"
 
+#if defined(__SANITIZE_THREAD__)
+#pragma GCC diagnostic ignored "-Wdeprecated-declarations"  // the atomic functions of shared_ptr; see current_
+#endif
+
 namespace millrace::metadata {
 
 ImageStore::ImageStore() : current_(std::make_shared<const ClusterImage>()) {}
