@@ -18,7 +18,7 @@ class FileCacheTest : public ::testing::Test {
     return true;
   }
 
-  static constexpr size_t kFilesMax = 3 * 1024;
+  static constexpr size_t kFilesMax = 3072;
   io::sim::SimFileSystem fs_;
   FileCache files_{fs_, kFilesMax};
 };
