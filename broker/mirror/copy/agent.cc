@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/metadata/image/tiers.h"
 #include "broker/mirror/copy/copy_reader.h"
 #include "broker/mirror/copy/group_offsets.h"
 #include "broker/replication/manager/partition_manager.h"
@@ -90,7 +91,7 @@ SurveyResponse Agent::survey(const SurveyRequest& request) {
       const Offset cut = is_saving                       ? entry->cuts.at(index)
                          : report.halt == Halt::diverged ? report.diverged_at
                                                          : kNoOffset;
-      if (cut != kNoOffset && !report.may_be_compacted)
+      if (cut != kNoOffset && !report.may_be_compacted && topic->config.contains(metadata::kTierId))
         report.may_be_compacted = reopens_uploaded({entry->id, index}, log, state->leader_epoch, cut);
     }
   }
