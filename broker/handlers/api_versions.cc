@@ -88,7 +88,8 @@ void handle_api_versions(Services& services, RequestContext context, ApiVersions
   response.supported_features.push_back({kafka, kKafkaVersionLevel, kKafkaVersionLevel});
   response.finalized_features.push_back({kafka, kKafkaVersionLevel, kKafkaVersionLevel});
   for (const DerivedFeature& feature : kDerivedFeatures) {
-    response.supported_features.push_back({feature.name, 0, feature.level});
+    // Older Java clients fail on a range that begins at 0, so Kafka omits it before version 4 (KAFKA-17492).
+    if (context.version >= 4) response.supported_features.push_back({feature.name, 0, feature.level});
     if (level >= feature.from) response.finalized_features.push_back({feature.name, feature.level, feature.level});
   }
   // Java clients ignore features that come with the unknown epoch, -1.

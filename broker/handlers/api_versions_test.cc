@@ -201,6 +201,12 @@ TEST_F(ApiVersionsTest, features_of_this_build_are_named_and_the_clusters_levels
   EXPECT_EQ(response.finalized_features[2].max_version_level, 2);
 }
 
+TEST_F(ApiVersionsTest, older_clients_get_no_feature_whose_range_begins_at_zero) {
+  const ApiVersionsResponse response = *ask(3, body(3), 3);
+  ASSERT_FALSE(response.supported_features.empty());
+  for (const auto& feature : response.supported_features) EXPECT_GE(feature.min_version, 1) << feature.name;
+}
+
 TEST_F(ApiVersionsTest, a_cluster_at_the_first_level_announces_no_transactions) {
   const std::array rows{Handler{.api = protocol::ApiKey::end_txn, .version_max = 5, .level_min = 2}};
   handlers_ = rows;

@@ -7,7 +7,7 @@ import sys
 import unittest
 
 from tests.clients import javascript_clients_test
-from tests.support import npm
+from tests.support import harness, java, npm
 from tests.support.harness import NEWER_CLIENTS, NO_NEWER_CLIENTS, SKIPPED, TOP, has_newer_clients, run
 
 HERE = pathlib.Path(__file__).parent
@@ -37,6 +37,19 @@ class OtherReleases(unittest.TestCase):
 
     def test_older_franz_go_sarama_and_kafka_go(self):
         self.passes(sys.executable, "clients.go_clients_test", MILLRACE_GO_RELEASES="older")
+
+    def test_older_java_client(self):
+        libraries = java.class_path(HERE / "older_java")
+        broker = harness.Broker(auto_create_topics_enable="false").start()
+        self.addCleanup(broker.remove)
+
+        def tool(main, *words, **options):
+            return run("java", "-cp", libraries, f"kafka.{main}", "--bootstrap-server", broker.bootstrap, *words, **options).stdout
+
+        tool("admin.TopicCommand", "--create", "--topic", "old", "--partitions", "1", "--replication-factor", "1")
+        tool("tools.ConsoleProducer", "--topic", "old", input=b"a\nb\n")
+        self.assertEqual(tool("tools.ConsoleConsumer", "--topic", "old", "--group", "readers", "--from-beginning", "--max-messages", "2"), b"a\nb\n")
+        self.assertRegex(tool("admin.ConsumerGroupCommand", "--describe", "--group", "readers"), rb"readers +old +0 +2 +2 ")
 
     def test_older_aiokafka(self):
         python, into = self.newer_python(), TOP / f"build/aiokafka-{OLDER_AIOKAFKA}"
