@@ -82,8 +82,7 @@ Result<std::optional<ProducerState::Batch>> ProducerState::check(const protocol:
   // librdkafka reuses the sequences of a batch that had no answer when its transaction was aborted. So a batch is not a
   // duplicate of one whose transaction has ended.
   const bool is_transactional = header.has(protocol::kTransactionalBit);
-  for (size_t i = 0; i < producer.count; ++i) {
-    const Batch& batch = producer.batches[i];
+  for (const Batch& batch : producer.batches) {
     if (is_transactional && (producer.open_from == kNoOffset || batch.last_offset < producer.open_from)) continue;
     if (batch.first_sequence == header.base_sequence && batch.last_sequence == last_sequence(header))
       return std::optional(batch);
@@ -97,11 +96,9 @@ Result<std::optional<ProducerState::Batch>> ProducerState::check(const protocol:
 }
 
 void ProducerState::add(Producer& producer, const Batch& batch) {
-  if (producer.count == kBatchesPerProducer) {
-    std::move(producer.batches.begin() + 1, producer.batches.end(), producer.batches.begin());
-    --producer.count;
-  }
-  producer.batches[producer.count++] = batch;
+  if (producer.batches.size() == kBatchesPerProducer) producer.batches.erase(producer.batches.begin());
+  producer.batches.reserve(producer.batches.size() + 1);
+  producer.batches.push_back(batch);
 }
 
 Status ProducerState::check_end(const protocol::TransactionEnd& end) const {
@@ -125,7 +122,7 @@ void ProducerState::end(Producer& producer, const protocol::BatchHeader& header,
                         const std::optional<protocol::EndMarker>& marker) {
   if (header.producer_epoch > producer.epoch) {
     producer.epoch = header.producer_epoch;
-    producer.count = 0;
+    producer.batches.clear();
   }
   producer.marker_at = last_marker_ = header.base_offset;
   if (!marker) return;
@@ -178,7 +175,7 @@ void ProducerState::update(const protocol::BatchHeader& header, Timestamp now_ms
   Producer& producer = found->second;
   if (added || producer.epoch != header.producer_epoch) {
     producer.epoch = header.producer_epoch;
-    producer.count = 0;
+    producer.batches.clear();
   }
   producer.seen_ms = now_ms;
   if (header.has(protocol::kTransactionalBit) && producer.open_from == kNoOffset) {
@@ -199,14 +196,11 @@ void ProducerState::forget_batches_before(Offset at) {
   std::erase_if(producers_, [at](const auto& each) {
     const Producer& producer = each.second;
     return producer.open_from == kNoOffset &&
-           (producer.count == 0 ? producer.marker_at : producer.newest()->last_offset) < at;
+           (producer.batches.empty() ? producer.marker_at : producer.newest()->last_offset) < at;
   });
   for (auto& [id, producer] : producers_) {
-    if (producer.count == 0 || producer.newest()->last_offset < at) continue;
-    const auto batches = std::span(producer.batches).first(producer.count);
-    const auto kept =
-        std::remove_if(batches.begin(), batches.end(), [at](const Batch& batch) { return batch.last_offset < at; });
-    producer.count = static_cast<uint8_t>(kept - batches.begin());
+    if (producer.batches.empty() || producer.newest()->last_offset < at) continue;
+    std::erase_if(producer.batches, [at](const Batch& batch) { return batch.last_offset < at; });
     if (producer.marker_at < at) producer.coordinator_epoch = -1;
   }
 }
@@ -246,8 +240,8 @@ std::vector<ActiveProducer> ProducerState::active() const {
 std::vector<Offset> ProducerState::batch_ends() const {
   std::vector<Offset> ends;
   for (const auto& [id, producer] : producers_) {
-    for (size_t i = 0; i < producer.count; ++i) ends.push_back(producer.batches[i].last_offset);
-    if (producer.count == 0 && producer.marker_at != kNoOffset) ends.push_back(producer.marker_at);
+    for (const Batch& batch : producer.batches) ends.push_back(batch.last_offset);
+    if (producer.batches.empty() && producer.marker_at != kNoOffset) ends.push_back(producer.marker_at);
   }
   std::sort(ends.begin(), ends.end());
   return ends;
@@ -262,7 +256,7 @@ void ProducerState::add_earlier_aborted(AbortedTransactions earlier) {
 bool ProducerState::truncate_end(Offset end) {
   if (last_marker_ >= end) return false;
   for (auto& [id, producer] : producers_) {
-    while (producer.count > 0 && producer.newest()->last_offset >= end) --producer.count;
+    while (!producer.batches.empty() && producer.newest()->last_offset >= end) producer.batches.pop_back();
     if (producer.open_from >= end) {
       open_.erase(producer.open_from);
       producer.open_from = kNoOffset;
@@ -270,14 +264,14 @@ bool ProducerState::truncate_end(Offset end) {
   }
   std::erase_if(producers_, [](const auto& entry) {
     const Producer& producer = entry.second;
-    return producer.count == 0 && producer.marker_at == kNoOffset && producer.open_from == kNoOffset;
+    return producer.batches.empty() && producer.marker_at == kNoOffset && producer.open_from == kNoOffset;
   });
   return true;
 }
 
 std::string ProducerState::format(Offset aborted_from) const {
   size_t entries = 0;
-  for (const auto& [id, producer] : producers_) entries += std::max<size_t>(producer.count, 1);
+  for (const auto& [id, producer] : producers_) entries += std::max<size_t>(producer.batches.size(), 1);
   const std::span<const AbortedTransaction> aborted = aborted_.from(aborted_from);
   const bool has_earlier = aborted.size() != aborted_.all().size();
   const size_t aborted_bytes = aborted_.empty() ? 0 : kAbortedHeaderBytes + aborted.size() * kAbortedBytes;
@@ -303,8 +297,9 @@ std::string ProducerState::format(Offset aborted_from) const {
   std::sort(sorted.begin(), sorted.end());
   for (const auto& [id, pointer] : sorted) {
     const Producer& producer = *pointer;
-    for (size_t i = 0; i < producer.count; ++i) put(id, producer, producer.batches[i]);
-    if (producer.count == 0) put(id, producer, {kNoSequence, kNoSequence, producer.marker_at, 0, producer.seen_ms});
+    for (const Batch& batch : producer.batches) put(id, producer, batch);
+    if (producer.batches.empty())
+      put(id, producer, {kNoSequence, kNoSequence, producer.marker_at, 0, producer.seen_ms});
   }
   if (!aborted_.empty()) {
     store_big_endian(at, static_cast<int8_t>(has_earlier));
@@ -376,7 +371,7 @@ Result<ProducerState> ProducerState::parse(std::string_view snapshot, Timestamp 
     batch.timestamp = load_big_endian<int64_t>(at + kEntryTimeAt);
     batch.first_sequence = advance(batch.last_sequence, -batch.offset_delta);
     Producer& producer = state.producers_[ProducerId(load_big_endian<int64_t>(at + kEntryIdAt))];
-    if (producer.epoch != epoch) producer.count = 0;
+    if (producer.epoch != epoch) producer.batches.clear();
     producer.epoch = epoch;
     producer.seen_ms = now_ms;
     producer.coordinator_epoch = load_big_endian<int32_t>(at + kEntryCoordinatorAt);

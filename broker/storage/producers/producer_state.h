@@ -1,8 +1,7 @@
 #pragma once
 
-#include <array>
 #include <cstdint>
-#include <deque>
+#include <list>
 #include <optional>
 #include <set>
 #include <string>
@@ -106,13 +105,12 @@ class ProducerState {
  private:
   struct Producer {
     ProducerEpoch epoch;
-    uint8_t count = 0;
-    std::array<Batch, kBatchesPerProducer> batches;  // oldest first
-    Timestamp seen_ms = 0;
     int32_t coordinator_epoch = -1;  // of the last marker
-    Offset open_from = kNoOffset;    // first offset of the open transaction
-    Offset marker_at = kNoOffset;    // the last marker, or an offset above it
-    const Batch* newest() const { return count == 0 ? nullptr : &batches[count - 1]; }
+    std::vector<Batch> batches;      // oldest first. Without spare room, because many producers write only once
+    Timestamp seen_ms = 0;
+    Offset open_from = kNoOffset;  // first offset of the open transaction
+    Offset marker_at = kNoOffset;  // the last marker, or an offset above it
+    const Batch* newest() const { return batches.empty() ? nullptr : &batches.back(); }
   };
   struct Ended {
     Offset first;
@@ -125,7 +123,7 @@ class ProducerState {
   std::set<Offset> open_;  // first offsets of open transactions
   // Transactions whose markers may not be committed yet, without those that lie within a later one. So both offsets
   // ascend.
-  std::deque<Ended> ended_;
+  std::list<Ended> ended_;  // An empty deque would take 600 bytes.
   AbortedTransactions aborted_;
   bool lacks_aborted_ = false;
   Offset last_marker_ = kNoOffset;  // of any producer, or an offset above it
