@@ -39,6 +39,7 @@ FollowerLink::~FollowerLink() {
   }
   queue_->take();
   loop_.cancel(reconnect_timer_);
+  loop_.cancel(subscribe_timer_);
   loop_.cancel(retry_timer_);
   loop_.cancel(held_timer_);
   loop_.cancel(correction_timer_);
@@ -93,18 +94,26 @@ void FollowerLink::disconnect() {
   loop_.cancel(std::exchange(reconnect_timer_, 0));
 }
 
-void FollowerLink::connect_later() {
-  disconnect();
-  while (!subscribed_.empty()) forget(Slot(subscribed_.begin()->second));
+void FollowerLink::want_all() {
+  for (const auto& [number, slot] : std::exchange(subscribed_, {})) {
+    slot->number.reset();
+    slot->partition->unfollow(*slot);
+  }
   retries_.clear();
-  wanting_.assign(slots_.begin(), slots_.end());
   // Sorted by partition and not by address, so that every run of a simulation does the same.
-  std::sort(wanting_.begin(), wanting_.end(), [](const Slot& a, const Slot& b) {
-    const auto place = [](const Slot& slot) {
-      return std::tuple(slot->partition->topic_id(), slot->partition->id().partition, slot->epoch);
-    };
-    return place(a) < place(b);
-  });
+  std::vector<std::pair<std::tuple<Uuid, PartitionIndex, LeaderEpoch>, const Slot*>> sorted;
+  sorted.reserve(slots_.size());
+  for (const Slot& slot : slots_)
+    sorted.push_back({{slot->partition->topic_id(), slot->partition->id().partition, slot->epoch}, &slot});
+  std::ranges::sort(sorted, {}, [](const auto& each) { return each.first; });
+  wanting_.clear();
+  for (const auto& [place, slot] : sorted) wanting_.push_back(*slot);
+}
+
+void FollowerLink::connect_later() {
+  const bool has_subscribed = is_welcome_;  // After an attempt that has failed, all slots are still waiting.
+  disconnect();
+  if (has_subscribed) want_all();
   if (!is_needed()) return;
   reconnect_after_ = std::clamp(reconnect_after_ * 2, kReconnectMin, kReconnectMax);
   const auto jitter = static_cast<int64_t>(context_.random.below(static_cast<uint64_t>(reconnect_after_.count()) / 2));
@@ -151,15 +160,23 @@ void FollowerLink::subscribe_wanting() {
     for (const Slot& slot : std::exchange(wanting_, {})) retry_later(slot, kFailedRetryMax);
     return;
   }
+  // One message in each turn of the loop, so that the replicas which have subscribed can go on.
+  const auto end = wanting_.begin() + static_cast<ptrdiff_t>(std::min(wanting_.size(), kSubscriptionsPerMessageMax));
+  const std::vector<Slot> first(std::move_iterator(wanting_.begin()), std::move_iterator(end));
+  wanting_.erase(wanting_.begin(), end);
   Subscribe subscribe;
-  for (const Slot& slot : std::exchange(wanting_, {})) {
-    if (slot->is_closed || slot->number || !prepare(slot, subscribe)) continue;
-    if (subscribe.entries.size() == kSubscriptionsPerMessageMax) link_->send(std::exchange(subscribe, {}));
+  for (const Slot& slot : first) {
+    if (!slot->is_closed && !slot->number) prepare(slot, subscribe);
   }
   if (!subscribe.entries.empty()) link_->send(std::move(subscribe));
+  if (wanting_.empty() || subscribe_timer_ != 0) return;
+  subscribe_timer_ = loop_.run_after({}, [this] {
+    subscribe_timer_ = 0;
+    if (is_open()) subscribe_wanting();
+  });
 }
 
-bool FollowerLink::prepare(const Slot& slot, Subscribe& subscribe) {
+void FollowerLink::prepare(const Slot& slot, Subscribe& subscribe) {
   Result<Subscribe::Entry> entry = [&]() -> Result<Subscribe::Entry> {
     TRY(slot->partition->follow(slot));
     slot->told_damage = slot->partition->damage();  // damage that is found later wakes the slot
@@ -167,7 +184,7 @@ bool FollowerLink::prepare(const Slot& slot, Subscribe& subscribe) {
   }();
   if (!entry) {
     failed(slot, entry.error());
-    return false;
+    return;
   }
   last_number_ = last_number_.next();
   slot->number = last_number_;
@@ -179,7 +196,6 @@ bool FollowerLink::prepare(const Slot& slot, Subscribe& subscribe) {
   entry->number = last_number_;
   entry->sequence = ++subscriptions_;
   subscribe.entries.push_back(*std::move(entry));
-  return true;
 }
 
 FollowerLink::Slot FollowerLink::find(SubscriptionNumber number) const {

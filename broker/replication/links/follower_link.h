@@ -66,6 +66,7 @@ class FollowerLink final : public PeerLinkEvents {
 
   void connect();
   void connect_later();
+  void want_all();
   void fail(const std::string& why);
   void disconnect();
   bool is_needed() const { return is_kept_open_ || !slots_.empty(); }
@@ -76,7 +77,7 @@ class FollowerLink final : public PeerLinkEvents {
 
   void take_woken();
   void subscribe_wanting();
-  bool prepare(const Slot& slot, Subscribe& subscribe);
+  void prepare(const Slot& slot, Subscribe& subscribe);
   Slot find(SubscriptionNumber number) const;
   void forget(const Slot& slot);  // drops the subscription
   void unsubscribe(const Slot& slot, Leaves leaves);
@@ -109,7 +110,8 @@ class FollowerLink final : public PeerLinkEvents {
   io::TimerId reconnect_timer_ = 0;
 
   std::unordered_set<Slot> slots_;
-  std::vector<Slot> wanting_;  // will subscribe as soon as the link is open
+  std::deque<Slot> wanting_;  // will subscribe as soon as the link is open
+  io::TimerId subscribe_timer_ = 0;
   std::unordered_map<SubscriptionNumber, Slot> subscribed_;
   SubscriptionNumber last_number_{0};
   std::multimap<TimePoint, Slot> retries_;

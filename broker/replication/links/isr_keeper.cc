@@ -9,6 +9,9 @@
 
 namespace millrace::replication {
 
+// A follower's failure or return concerns all its partitions at once. The loop also replicates records in between.
+constexpr size_t kLooksPerTurnMax = 500;
+
 IsrKeeper::IsrKeeper(IsrKeeperOptions options) : options_(options) {
   MutexLock lock(loop_handle_->mutex);
   loop_handle_->loop = options_.loop;
@@ -75,7 +78,6 @@ void IsrKeeper::begin_sweep() {
 }
 
 void IsrKeeper::sweep() {
-  sweep_timer_ = 0;
   {
     MutexLock lock(mutex_);
     for (auto& partition : std::exchange(new_watched_, {})) watched_.push_back(std::move(partition));
@@ -84,17 +86,36 @@ void IsrKeeper::sweep() {
   // too, but simulated runs must not depend on addresses.
   std::unordered_set<const Partition*> seen;
   std::erase_if(watched_, [&](const auto& partition) { return !seen.insert(partition.get()).second; });
-  for (const auto& partition : watched_) look(partition);
-  std::erase_if(watched_, [](const auto& partition) { return !partition->keep_watching(); });
-  if (!watched_.empty()) begin_sweep();
+  sweep_from(0);
+}
+
+void IsrKeeper::sweep_from(size_t first) {
+  const size_t end = std::min(first + kLooksPerTurnMax, watched_.size());
+  for (size_t i = first; i < end; ++i) {
+    look(watched_[i]);
+    if (!watched_[i]->keep_watching()) watched_[i] = nullptr;
+  }
+  sweep_timer_ = end < watched_.size() ? options_.loop->run_after({}, [this, end] { sweep_from(end); }) : 0;
+  if (sweep_timer_ != 0) return;
+  std::erase(watched_, nullptr);
+  bool has_new = false;
+  {
+    MutexLock lock(mutex_);
+    has_new = !new_watched_.empty();
+  }
+  if (has_new || !watched_.empty()) begin_sweep();
 }
 
 void IsrKeeper::look_at_asked() {
   Partitions asked;
+  bool has_more = false;
   {
     MutexLock lock(mutex_);
-    asked.swap(asked_);
+    for (; !asked_.empty() && asked.size() < kLooksPerTurnMax; asked_.pop_front())
+      asked.push_back(std::move(asked_.front()));
+    has_more = !asked_.empty();
   }
+  if (has_more) post(&IsrKeeper::look_at_asked);
   for (const auto& partition : asked) look(partition);
 }
 
@@ -179,7 +200,7 @@ void IsrKeeper::look_again(std::shared_ptr<Partition> partition) {
   if (again_timer_ != 0) return;
   again_timer_ = options_.loop->run_after(kIsrRetry, [this] {
     again_timer_ = 0;
-    for (const auto& each : std::exchange(again_, {})) look(each);
+    for (auto& each : std::exchange(again_, {})) look_soon(std::move(each));
   });
 }
 

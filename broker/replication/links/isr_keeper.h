@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -71,6 +72,7 @@ class IsrKeeper final : public IsrWatch {
   void post(void (IsrKeeper::*run)());
   void begin_sweep();
   void sweep();
+  void sweep_from(size_t first);
   void look_at_asked();
   void look(const std::shared_ptr<Partition>& partition);
   void look_again(std::shared_ptr<Partition> partition);
@@ -82,7 +84,7 @@ class IsrKeeper final : public IsrWatch {
 
   mutable Mutex mutex_;  // a leaf lock: no other lock is taken under it
   Partitions new_watched_ GUARDED_BY(mutex_);
-  Partitions asked_ GUARDED_BY(mutex_);
+  std::deque<std::shared_ptr<Partition>> asked_ GUARDED_BY(mutex_);
   metadata::ImagePointer image_ GUARDED_BY(mutex_);
   std::map<Place, UnopenedLeader> unopened_ GUARDED_BY(mutex_);
   std::set<Place> handing_over_ GUARDED_BY(mutex_);  // their proposals have no answer yet
