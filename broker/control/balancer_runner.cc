@@ -20,12 +20,17 @@ void BalancerRunner::assess(const std::weak_ptr<metadata::LocalController>& cont
       const TimePoint began = clock_.now();
       const std::shared_ptr<metadata::LocalController> still = controller.lock();
       if (still == nullptr) return;
+      // The survey itself ran on the controller's thread, and its cost grows with the partitions.
+      constexpr Duration kPauseForEachPartition = std::chrono::microseconds(200);
+      const Duration after_survey =
+          kPauseForEachPartition * (survey ? std::ssize(survey->survey.cluster.partitions) : 0);
       if (survey) {
         still->take_assessment(metadata::assess(*std::move(survey)), [](const Result<std::string>& plan) {
           if (plan && !plan->empty()) kLog.info("moving partitions to balance the brokers", {{"plan", *plan}});
         });
       }
-      const Duration pause = std::clamp<Duration>(kPauseFactor * (clock_.now() - began), kPauseMin, kPauseMax);
+      const Duration pause =
+          std::clamp<Duration>(kPauseFactor * (clock_.now() - began) + after_survey, kPauseMin, kPauseMax);
       loop_.run_after(pause, [this, controller] { assess(controller); });
     });
   });

@@ -10,7 +10,8 @@ broker_library(replication
   TESTS
     leader_state_test.cc partition_copy_test.cc partition_follower_test.cc partition_test.cc partition_threads_test.cc
     manager/partition_manager_cleaning_test.cc manager/partition_manager_flushes_test.cc
-    manager/partition_manager_test.cc manager/partition_manager_trash_test.cc manager/partition_table_test.cc
+    manager/partition_manager_test.cc manager/partition_manager_trash_test.cc manager/partition_scan_test.cc
+    manager/partition_table_test.cc
   APART leader_state_test.cc manager/partition_manager_test.cc partition_test.cc
   DEPS storage metadata
   TEST_DEPS io/posix io/sim)

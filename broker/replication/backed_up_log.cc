@@ -61,16 +61,17 @@ Status BackedUpLog::check_producers() const {
   return Error{Errc::not_enough_replicas, "the leader could not abort the transactions of the previous cluster yet"};
 }
 
-void BackedUpLog::retry_inherited() {
-  if (!has_inherited_producers_) return;
+bool BackedUpLog::retry_inherited() {
+  if (!has_inherited_producers_) return false;
   PartitionAccess::Lock lock(partition_);
-  if (!partition_.is_open() || !partition_.leads() || partition_.config().is_copy()) return;
+  if (!partition_.is_open() || !partition_.leads() || partition_.config().is_copy()) return true;
   storage::Log& log = partition_.log();
   const Offset first = log.log_end();
   const uint64_t bytes = log.size_bytes();
   has_inherited_producers_ =
       !log.end_inherited_producers(partition_.config().first_epoch, partition_.image().leader_epoch);
   if (log.log_end() > first) partition_.publish(lock, first, log.size_bytes() - bytes, {}, true);
+  return has_inherited_producers_;
 }
 
 void BackedUpLog::begin_leading() {

@@ -50,7 +50,7 @@ class BackedUpLog {
   // fails on a full disk. The log must then take no batch, which it could mistake for a duplicate. Both are
   // thread-safe.
   Status check_producers() const;
-  void retry_inherited();  // takes the mutex
+  bool retry_inherited();  // takes the mutex; returns whether there are still some
 
   // The partition makes the remaining calls while it holds its mutex.
 

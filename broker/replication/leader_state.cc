@@ -265,7 +265,7 @@ std::optional<IsrChange> LeaderState::next_change(const Wish& wish, const IsElig
     if (is_to_leave(follower, wish.damaged_at)) change.damaged.push_back(follower.broker);
   }
   if (kept == image_.isr.size() && change.isr.size() == kept && change.damaged.empty()) return std::nullopt;
-  pending_ = Pending{.change = change};
+  pending_ = std::make_unique<Pending>(Pending{.change = change});
   return change;
 }
 

@@ -113,7 +113,7 @@ class LeaderState {
   // and be accepted, so the next change renews the partition's epoch.
   std::optional<IsrChange> next_change(const Wish& wish, const IsEligible& is_eligible);
   void answered(const IsrChange& change, IsrOutcome outcome, TimePoint now);
-  bool has_pending() const { return pending_.has_value(); }
+  bool has_pending() const { return pending_ != nullptr; }
 
   bool is_watched = false;  // from IsrWatch::watch() until keep_watching() returns false
   bool is_asked = false;    // IsrWatch::look_soon() was called and look_at_isr() has not run yet
@@ -139,7 +139,7 @@ class LeaderState {
   const Offset epoch_start_;
   metadata::PartitionImage image_;
   std::vector<Follower> followers_;
-  std::optional<Pending> pending_;
+  std::unique_ptr<Pending> pending_;
   std::optional<TimePoint> damage_seen_at_;  // when next_change() first saw damage in the leader's own log
   TailCache tail_;
 };

@@ -70,10 +70,10 @@ Status Partition::check_appendable(Acks acks) const {
     ++cut_off_writes_;
     return cut_off();
   }
-  if (acks == Acks::all && state_.isr.size() < state_.in_sync_needed(config_.min_insync_replicas)) {
+  if (acks == Acks::all && state_.isr.size() < state_.in_sync_needed(config_->min_insync_replicas)) {
     return Error{Errc::not_enough_replicas,
                  "in sync: " + std::to_string(state_.isr.size()) +
-                     ", min.insync.replicas: " + std::to_string(config_.min_insync_replicas)};
+                     ", min.insync.replicas: " + std::to_string(config_->min_insync_replicas)};
   }
   return ok();
 }
@@ -81,8 +81,8 @@ Status Partition::check_appendable(Acks acks) const {
 // A producer that repeats one of its batches learns that the log has it. That is not safe in a copy, whose producers
 // belong to another cluster, so a standby acknowledges nothing.
 Status Partition::check_writable(const protocol::BatchHeader* batch) const {
-  if (config_.is_writable()) return ok();
-  if (config_.is_copy())
+  if (config_->is_writable()) return ok();
+  if (config_->is_copy())
     return Error{Errc::policy_violation,
                  "topic " + id_.topic + " is a mirror's copy, and read-only until it is promoted"};
   if (batch != nullptr && batch->base_sequence >= Sequence{0} &&
@@ -120,7 +120,7 @@ Result<Appended> Partition::append(Bytes batch, Acks acks, std::vector<int32_t>*
   {
     MutexLock lock(mutex_);
     TRY(check_appendable(acks));
-    config = config_.log;
+    config = config_->log;
   }
   Result<storage::CheckedBatch> valid = storage::check_client_batch(
       std::move(batch), config, clock_.wall_ms(), bad,
@@ -195,7 +195,7 @@ Result<bool> Partition::is_acknowledged(const Appended& appended) const {
   }
   if (appended.info.flush_before_ack && log_->flushed_offset() <= appended.info.last_offset) return false;
   if (appended.acks != Acks::all || high_watermark_ > appended.info.last_offset) return true;
-  if (state_.isr.size() >= state_.in_sync_needed(config_.min_insync_replicas)) return false;
+  if (state_.isr.size() >= state_.in_sync_needed(config_->min_insync_replicas)) return false;
   return Error{Errc::not_enough_replicas_after_append, "in sync: " + std::to_string(state_.isr.size())};
 }
 
@@ -270,9 +270,9 @@ void Partition::begin_leading(DeferredWork& after) {
   guards_.clear();      // other leaders may have ended the transactions since
   leader_waits_for_flushes_ = false;
   log_->forget_epochs_above(state_.leader_epoch);
-  if (config_.is_copy()) log_->forget_empty_epochs();  // its batches have the epochs of the source
+  if (config_->is_copy()) log_->forget_empty_epochs();  // its batches have the epochs of the source
   // After a restart without an election, the leader continues in its epoch.
-  const Status recorded = state_.leader_epoch > log_->latest_epoch() && !config_.is_copy()
+  const Status recorded = state_.leader_epoch > log_->latest_epoch() && !config_->is_copy()
                               ? log_->assign_epoch_start(state_.leader_epoch, log_->log_end())
                               : ok();
   if (!recorded) {
@@ -325,7 +325,7 @@ PartitionSummary Partition::summary() const {
   summary.leads = leads();
   if (!summary.leads) return summary;
   summary.is_under_replicated = state_.isr.size() < state_.replicas.size();
-  summary.is_under_min_isr = state_.isr.size() < state_.in_sync_needed(config_.min_insync_replicas);
+  summary.is_under_min_isr = state_.isr.size() < state_.in_sync_needed(config_->min_insync_replicas);
   summary.uncommitted_bytes = marks_.pending_bytes();
   if (leader_ == nullptr) return summary;
   for (const LeaderState::Follower& follower : leader_->followers()) {
@@ -337,17 +337,17 @@ PartitionSummary Partition::summary() const {
 
 int32_t Partition::batch_bytes_max() const {
   MutexLock lock(mutex_);
-  return config_.log.batch_bytes_max;
+  return config_->log.batch_bytes_max;
 }
 
 bool Partition::stores_zstd() const {
   MutexLock lock(mutex_);
-  return config_.log.codec == protocol::Codec::zstd;
+  return config_->log.codec == protocol::Codec::zstd;
 }
 
 int64_t Partition::file_delete_delay_ms() const {
   MutexLock lock(mutex_);
-  return config_.log.file_delete_delay_ms;
+  return config_->log.file_delete_delay_ms;
 }
 
 Status Partition::close_cleanly() {
@@ -400,7 +400,7 @@ void Partition::advance_high_watermark(DeferredWork& after) {
   const ReplicaProgress own{log_->log_end(), log_->flushed_offset()};
   if (leader_ == nullptr) return raise_high_watermark(counted(own, flushes_every_record()));
   const Offset before = high_watermark_;
-  raise_high_watermark(leader_->high_watermark(own, flushes_every_record(), config_.min_insync_replicas));
+  raise_high_watermark(leader_->high_watermark(own, flushes_every_record(), config_->min_insync_replicas));
   if (high_watermark_ == before) return;
   for (const LeaderState::Follower& follower : leader_->followers()) {
     const std::shared_ptr<Feed>& feed = follower.feed;

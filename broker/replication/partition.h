@@ -74,7 +74,9 @@ class Partition final : public storage::Flushable,
   // Call it on the leader if a batch that was read from the log is corrupt. If the log's own copy is, too, the log is
   // repaired from another replica.
   void check_batch(LeaderEpoch epoch, Offset at);
-  void count_remote_read(size_t bytes);                     // that consumers have got from the bucket
+  void count_remote_read(size_t bytes);  // that consumers have got from the bucket
+  uint64_t changes() const { return changes_.load(std::memory_order_acquire); }  // of version()
+  bool compacts_locally() const EXCLUDES(mutex_);
   PartitionVersion version() const;                         // takes no lock
   std::vector<ReplicaView> replicas_with(Offset at) const;  // as leader: followers that have `at` or end there
   Result<PartitionOffsets> offsets(LeaderEpoch expected = kNoLeaderEpoch) const;
@@ -188,7 +190,7 @@ class Partition final : public storage::Flushable,
   Result<FeedData> take_locked(Feed& feed, size_t bytes_max, bool at_least_one, Feed::Line line) REQUIRES(mutex_);
   Result<FetchResult> fetch_locked(Offset from, size_t bytes_max, bool at_least_one, IsolationLevel isolation,
                                    LeaderEpoch expected, size_t copied_bytes_max, ReadFrom whom) REQUIRES(mutex_);
-  bool is_being_restored() const REQUIRES(mutex_) { return state_.leader_epoch < config_.first_epoch; }
+  bool is_being_restored() const REQUIRES(mutex_) { return state_.leader_epoch < config_->first_epoch; }
   Result<storage::AppendInfo> append_replicated(const Bytes& batches, LeaderEpoch epoch) REQUIRES(mutex_);
   void changed() REQUIRES(mutex_);
   void state_changed() REQUIRES(mutex_);
@@ -210,7 +212,7 @@ class Partition final : public storage::Flushable,
   const std::unique_ptr<BackedUpLog> backup_;
   mutable Mutex mutex_;  // innermost: no other lock is taken under it, except inside io
   std::unique_ptr<storage::Log> log_ GUARDED_BY(mutex_);  // null once closed or abandoned
-  PartitionConfig config_ GUARDED_BY(mutex_);
+  SharedValue<PartitionConfig> config_ GUARDED_BY(mutex_);
   ReplicaThrottle throttle_;
   std::atomic<bool> validates_schemas_{false};  // as in config_
   metadata::PartitionImage state_ GUARDED_BY(mutex_);

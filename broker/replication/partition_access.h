@@ -29,7 +29,7 @@ class PartitionAccess {
 
   bool is_open() const REQUIRES(mutex()) { return partition_.log_ != nullptr; }
   storage::Log& log() const REQUIRES(mutex()) { return *partition_.log_; }  // only while is_open()
-  const PartitionConfig& config() const REQUIRES(mutex()) { return partition_.config_; }
+  const PartitionConfig& config() const REQUIRES(mutex()) { return *partition_.config_; }
   const metadata::PartitionImage& image() const REQUIRES(mutex()) { return partition_.state_; }
   Offset high_watermark() const REQUIRES(mutex()) { return partition_.high_watermark_; }
   bool is_elected() const REQUIRES(mutex()) { return image().leader == partition_.self_; }

@@ -7,11 +7,16 @@
 
 namespace millrace::replication {
 
+bool Partition::compacts_locally() const {
+  MutexLock lock(mutex_);
+  return config_->log.compacts_locally();
+}
+
 Result<std::optional<storage::CleaningPlan>> Partition::plan_cleaning() {
   return io::wait_unlocked([&]() -> Result<std::optional<storage::CleaningPlan>> {
     MutexLock lock(mutex_);
     if (log_ == nullptr) return Errc::unknown_topic_or_partition;
-    if (config_.compacts_from_ms > clock_.earliest_ms()) return std::optional<storage::CleaningPlan>();
+    if (config_->compacts_from_ms > clock_.earliest_ms()) return std::optional<storage::CleaningPlan>();
     return log_->plan_cleaning(log_->last_stable(high_watermark_), replicated_to());
   });
 }

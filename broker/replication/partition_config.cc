@@ -175,4 +175,15 @@ PartitionConfig partition_config(const metadata::ClusterImage& image, const meta
   return config;
 }
 
+const PartitionConfig& PartitionConfigs::of(const metadata::TopicImage& topic) {
+  const auto find_in = [&](auto& known, const auto& key) -> const PartitionConfig& {
+    const auto [at, is_new] = known.try_emplace(key);
+    if (is_new) at->second = partition_config(image_, topic, broker_);
+    return at->second;
+  };
+  const bool is_special = metadata::is_internal_topic(topic.name) || is_registry_topic(topic.name, broker_) ||
+                          find_mirrored(image_, topic.id) != nullptr || topic.config.contains(metadata::kCopyId);
+  return is_special ? find_in(special_, topic.id) : find_in(ordinary_, topic.config);
+}
+
 }  // namespace millrace::replication

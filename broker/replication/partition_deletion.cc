@@ -18,7 +18,7 @@ Result<Deletion> Partition::delete_records(Offset before) {
     TRY(check_appendable(Acks::leader));
     TRY(check_writable(nullptr));
     if (log_->is_offline()) return Errc::storage_offline;
-    if (!config_.log.delete_old) {
+    if (!config_->log.delete_old) {
       return Error{Errc::policy_violation, "cleanup.policy of " + id_.topic + " does not contain delete"};
     }
     deletion.to = before == kNoOffset ? high_watermark_ : before;
@@ -51,7 +51,7 @@ Result<storage::Log::RetentionWork> Partition::enforce_retention() {
     using Ages = storage::Log::Ages;
     const Ages ages = leads() && !tier_->has_unexpired_remote_records() ? Ages::count : Ages::left_to_leader;
     // A mirror may have ended, or lost its source, before it could move the log start.
-    const Offset deleted_to = leads() ? end_of_deleted_records(*log_, config_, high_watermark_) : kNoOffset;
+    const Offset deleted_to = leads() ? end_of_deleted_records(*log_, *config_, high_watermark_) : kNoOffset;
     TRY(io::ReadScope::check());
     const bool has_deleted = deleted_to > log_->log_start();
     TRY_ASSIGN(const storage::Log::RetentionWork done,

@@ -7,7 +7,7 @@
 namespace millrace::replication {
 
 // The configuration files of brokers may differ. Followers then do what their leader waits for.
-bool Partition::flushes_every_record() const { return config_.log.flush_messages == 1 || leader_waits_for_flushes_; }
+bool Partition::flushes_every_record() const { return config_->log.flush_messages == 1 || leader_waits_for_flushes_; }
 
 bool Partition::heed_flushes(bool leader_waits) {
   const bool is_new = leader_waits && !leader_waits_for_flushes_;
@@ -24,7 +24,7 @@ storage::FlushPlan Partition::begin_flush() {
 }
 
 bool Partition::wants_journal() const {
-  return flushes_every_record() && config_.may_use_journal && flusher_.journal() != nullptr;
+  return flushes_every_record() && config_->may_use_journal && flusher_.journal() != nullptr;
 }
 
 bool Partition::is_journaled() const {

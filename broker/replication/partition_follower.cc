@@ -26,7 +26,8 @@ Status Partition::follow(const std::shared_ptr<FollowerSlot>& slot) {
     slot_ = slot;
     if (log_->log_start() == log_->log_end() && !metadata::holds(state_.isr, self_)) copy_.begin(slot->epoch);
     leader_waits_for_flushes_ = false;  // until the first message says otherwise
-    if (!config_.is_copy()) log_->forget_epochs_above(std::max(slot->epoch, config_.first_epoch));  // see repair_from()
+    if (!config_->is_copy())
+      log_->forget_epochs_above(std::max(slot->epoch, config_->first_epoch));  // see repair_from()
     log_->forget_empty_epochs();
     // A crash may have left records unflushed. This plans their flush, because no further record may arrive to do so.
     plan_flush(after, flushes_every_record() && log_->flushed_offset() < log_->log_end());
@@ -200,7 +201,7 @@ Result<bool> Partition::correct(LeaderEpoch epoch, const Correction::Entry& answ
     };
     const bool gives_up = has_self(state_.last_known_elr.get()) ||
                           (has_self(state_.adding.get()) && !has_self(state_.isr)) ||
-                          config_.cut_of(id_.partition) != kNoOffset;
+                          config_->cut_of(id_.partition) != kNoOffset;
     if (keeps < high_watermark_ && !gives_up) {
       return Error{Errc::policy_violation, "the leader lacks committed records: records from offset " +
                                                std::to_string(keeps.value()) + " to " +
@@ -211,8 +212,8 @@ Result<bool> Partition::correct(LeaderEpoch epoch, const Correction::Entry& answ
     starts_over = starts_over || to <= answer.leader_log_start;
     if (keeps < high_watermark_) {
       // A replica that was down during a mirror's truncation cannot tell it from an unclean election.
-      const bool may_be_mirror = config_.is_copy() || config_.first_epoch > LeaderEpoch{0};
-      kLog.warn(config_.cut_of(id_.partition) != kNoOffset ? "a mirror's truncation removed committed records"
+      const bool may_be_mirror = config_->is_copy() || config_->first_epoch > LeaderEpoch{0};
+      kLog.warn(config_->cut_of(id_.partition) != kNoOffset ? "a mirror's truncation removed committed records"
                 : may_be_mirror ? "an unclean leader election or a mirror's truncation removed committed records"
                                 : "an unclean leader election removed committed records",
                 {{"topic", id_.topic}, {"partition", id_.partition}, {"from", keeps}, {"to", high_watermark_}});
@@ -278,10 +279,11 @@ Offset Partition::repair_from() const {
     return log_->log_start();
   }
   // A copy that was deleted and is copied again keeps its ID, so this log may have records of its earlier life.
-  if (config_.is_copy() && log_->latest_epoch() > state_.leader_epoch) return log_->log_start();
+  if (config_->is_copy() && log_->latest_epoch() > state_.leader_epoch) return log_->log_start();
   const std::optional<Offset> damage = damage_locked();
   if (!damage) return kNoOffset;
-  return config_.log.compacts_locally() ? log_->log_start() : std::max(log_->segment_start(*damage), log_->log_start());
+  return config_->log.compacts_locally() ? log_->log_start()
+                                         : std::max(log_->segment_start(*damage), log_->log_start());
 }
 
 Result<bool> Partition::drop_damage() {

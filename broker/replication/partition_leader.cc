@@ -117,8 +117,8 @@ Result<FeedData> Partition::take_locked(Feed& feed, size_t bytes_max, bool at_le
   if (feed.has_ended() || leader_ == nullptr || log_ == nullptr) return Errc::not_leader;
   feed.is_in_sync = is_waited_for(*leader_, feed.follower, high_watermark_);
   feed.is_moving = !feed.is_in_sync && metadata::holds(state_.adding, feed.follower);
-  feed.is_held = !feed.is_in_sync && config_.throttled_followers != nullptr &&
-                 config_.throttled_followers->has(id_.partition, feed.follower);
+  feed.is_held = !feed.is_in_sync && config_->throttled_followers != nullptr &&
+                 config_->throttled_followers->has(id_.partition, feed.follower);
   feed.flushes = flushes_every_record();
   FeedData data{.leader_epoch = feed.epoch,
                 .high_watermark = high_watermark_,

@@ -70,7 +70,7 @@ Result<FetchResult> Partition::fetch_locked(Offset from, size_t bytes_max, bool 
   result.is_stale =
       result.is_follower && from >= below && state_.leader != kNoBroker && !metadata::holds(state_.isr, self_);
   if (from >= below || from < result.offsets.local_start || (bytes_max == 0 && !at_least_one)) return result;
-  if (from == log_->log_start() && end_of_deleted_records(*log_, config_, high_watermark_) > from) return result;
+  if (from == log_->log_start() && end_of_deleted_records(*log_, *config_, high_watermark_) > from) return result;
   TRY_ASSIGN(result.read, log_->read(from, {.below = below,
                                             .bytes_max = bytes_max,
                                             .at_least_one = at_least_one,
@@ -135,7 +135,7 @@ Result<PartitionOffsets> Partition::offsets_of_log() const {
 Offset Partition::replicated_to() const {
   if (!leads()) return told_replicated_to_;
   const Offset on_brokers = leader_ == nullptr ? log_->log_end() : leader_->replicated_to();
-  return config_.is_backed_up ? std::min(on_brokers, backup_->archived_to()) : on_brokers;
+  return config_->is_backed_up ? std::min(on_brokers, backup_->archived_to()) : on_brokers;
 }
 
 Result<std::vector<storage::ActiveProducer>> Partition::producers() const {
@@ -178,7 +178,7 @@ Result<storage::EpochEndOffset> Partition::end_offset_for_epoch(LeaderEpoch epoc
   TRY(check_readable(expected, whom));
   const LeaderEpoch latest = log_->latest_epoch();
   // A copy does not know the epochs without records: those of the source, and this cluster's own.
-  if (config_.is_copy() && epoch > latest && epoch <= state_.leader_epoch)
+  if (config_->is_copy() && epoch > latest && epoch <= state_.leader_epoch)
     return storage::EpochEndOffset{latest == kNoLeaderEpoch ? epoch : latest, log_->log_end()};
   return log_->end_offset_for_epoch(epoch);
 }
@@ -186,7 +186,7 @@ Result<storage::EpochEndOffset> Partition::end_offset_for_epoch(LeaderEpoch epoc
 bool Partition::lags_behind_predecessor() const {
   MutexLock lock(mutex_);
   if (!check_readable(kNoLeaderEpoch, ReadFrom::leader)) return false;
-  if (config_.is_copy()) return leader_ != nullptr && leader_->epoch_start() > high_watermark_;
+  if (config_->is_copy()) return leader_ != nullptr && leader_->epoch_start() > high_watermark_;
   return log_->end_offset_for_epoch(state_.leader_epoch.previous()).end_offset > high_watermark_;
 }
 

@@ -62,8 +62,8 @@ Result<uint64_t> Partition::begin_transaction(const protocol::BatchHeader& batch
 
 // The end of a read-only log is final once no transaction is open in it. The transactions in a copy are the source's.
 bool Partition::takes_marker(ProducerId producer) const {
-  if (config_.is_writable()) return true;
-  if (config_.is_copy()) return false;
+  if (config_->is_writable()) return true;
+  if (config_->is_copy()) return false;
   const std::vector<storage::ActiveProducer> all = log_->producers();
   return std::any_of(all.begin(), all.end(), [&](const storage::ActiveProducer& one) {
     return one.id == producer && one.transaction_start != kNoOffset;
@@ -73,7 +73,7 @@ bool Partition::takes_marker(ProducerId producer) const {
 std::vector<protocol::TransactionEnd> Partition::open_transactions() const {
   MutexLock lock(mutex_);
   std::vector<protocol::TransactionEnd> aborts;
-  if (log_ == nullptr || !leads() || !config_.is_writable()) return aborts;
+  if (log_ == nullptr || !leads() || !config_->is_writable()) return aborts;
   for (const storage::ActiveProducer& one : log_->open_transactions()) {
     aborts.push_back({.producer = one.id,
                       .epoch = one.epoch,
@@ -101,7 +101,7 @@ Result<Appended> Partition::end_transaction(const protocol::TransactionEnd& end)
       TRY_ASSIGN(appended.info, log_->append_end(std::move(marker), end, state_.leader_epoch));
     } else {
       // An earlier attempt may have appended the marker, which must then be committed first.
-      const Offset last = (config_.is_copy() ? high_watermark_ : log_->log_end()).previous();
+      const Offset last = (config_->is_copy() ? high_watermark_ : log_->log_end()).previous();
       appended.info = {.first_offset = last, .last_offset = last, .duplicate = true};
     }
     guards_.end(end.producer, end.epoch, end.has_own_epoch);

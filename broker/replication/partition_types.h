@@ -185,6 +185,7 @@ struct PartitionConfig {
   Offset cut_of(PartitionIndex partition) const;  // all replicas give up the records from here on; or kNoOffset
   bool is_copy() const;
   bool is_writable() const { return mirror_role == metadata::MirrorRole{}; }
+  friend bool operator==(const PartitionConfig&, const PartitionConfig&) = default;
 };
 
 // Whether a replica is throttled: as leader, when it sends to followers that are behind, and as follower, while it is

@@ -59,8 +59,7 @@ inline constexpr ConfigKey kReplicationThreads{
     .max = 32,
     .doc =
         "Number of threads that replicate partitions, each with its own connections to other brokers. With 0, the "
-        "broker "
-        "uses as many as its load needs, up to three for every four CPUs that it may use, and at most 8."};
+        "broker uses as many as its load needs, up to three for every four CPUs that it may use, and at most 32."};
 inline constexpr ConfigKey kCatchUpBytesPerSecond{
     .name = "millrace.replication.catch.up.max.bytes.per.second",
     .type = ConfigType::float64,

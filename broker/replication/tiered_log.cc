@@ -103,6 +103,11 @@ Result<TierState> TieredLog::state() {
   });
 }
 
+bool TieredLog::is_tiered() {
+  PartitionAccess::Lock lock(partition_);
+  return check().has_value();
+}
+
 Result<TierState> TieredLog::cached_state() {
   return io::if_cached([this] { return state(); });
 }

@@ -54,6 +54,7 @@ class TieredLog {
   void prepare_skip(const Subscribe::Entry& entry);  // waits until the page cache has what offer_skip() reads
   // This call and the following ones fail with not_leader if the partition is not tiered or was closed.
   Result<TierState> state();
+  bool is_tiered();
   Result<TierState> cached_state();  // fails with not_cached instead of waiting for the disk
   // Seals an old active segment, and applies local retention. Evicts at least `bytes` if that much is uploaded, and
   // nothing without `bytes`. The caller removes the files that are added to `removed`, also after an error.

@@ -22,6 +22,8 @@ struct TierConfig {
   int64_t segment_ms = INT64_MAX;      // millrace.tiering.segment.ms
   int32_t segment_bytes = INT32_MAX;   // millrace.tiering.segment.bytes
   bool uploads = false;                // it is tiered, and remote.log.copy.disable is false
+
+  friend bool operator==(const TierConfig&, const TierConfig&) = default;
 };
 
 // A topic's configuration as the log of a partition uses it: Kafka's topic properties of the same names, with their
@@ -62,6 +64,8 @@ struct LogConfig {
 
   // Age at which a segment is sealed. Only sealed segments are compacted, so max.compaction.lag.ms also limits it.
   int64_t roll_ms() const { return compact ? std::min(segment_ms_max, compaction_lag_ms_max) : segment_ms_max; }
+
+  friend bool operator==(const LogConfig&, const LogConfig&) = default;
 };
 
 }  // namespace millrace::storage

@@ -105,7 +105,13 @@ Task<Done> TieredStorage::check_partitions() {
   evictable_bytes_ = 0;
   uint64_t remote_bytes = 0, due_bytes = 0;
   bool has_tiers = false;
-  for (const std::shared_ptr<replication::Partition>& partition : context_.partitions->all()) {
+  replication::PartitionList::Partitions tiered;
+  scan_.visit(context_.partitions->all(), [&](const std::shared_ptr<replication::Partition>& partition) {
+    const bool is_tiered = partition->tier().is_tiered();
+    if (is_tiered) tiered.push_back(partition);
+    return is_tiered;
+  });
+  for (const std::shared_ptr<replication::Partition>& partition : tiered) {
     const Result<TierState> state = co_await context_.when_cached([&] { return partition->tier().state(); });
     if (!state) continue;
     has_tiers = true;

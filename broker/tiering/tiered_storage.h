@@ -5,6 +5,7 @@
 #include <memory>
 #include <string>
 
+#include "broker/replication/manager/partition_scan.h"
 #include "broker/replication/tiered_log.h"
 #include "broker/tiering/compaction.h"
 #include "broker/tiering/damage.h"
@@ -98,6 +99,7 @@ class TieredStorage {
   TimePoint backlog_at_;
   uint64_t backlog_bytes_ = 0;  // that were due then
   bool is_falling_behind_ = false;
+  replication::PartitionScan scan_;
   io::TaskSet workers_, offline_workers_, move_checkers_, sweeper_;
 };
 

@@ -13,16 +13,19 @@ void Broker::open_lost_markers() {
         "ended a transaction for which no coordinator was going to write a marker",
         {{"topic", topic}, {"partition", partition}, {"producer", end.producer}, {"committed", end.marker.commits}});
   };
-  const auto list = [this, report](const std::function<void(transactions::OpenTransaction)>& found) {
+  const auto list = [this, report, scan = std::make_shared<replication::PartitionScan>()](
+                        const std::function<void(transactions::OpenTransaction)>& found) {
     if (is_stopping_) return;
-    for (const std::shared_ptr<replication::Partition>& partition : replicas.partitions->all()) {
+    scan->visit(replicas.partitions->all(), [&](const std::shared_ptr<replication::Partition>& partition) {
       const replication::TopicPartition& id = partition->id();
-      for (const TransactionEnd& abort : partition->open_transactions()) {
+      const std::vector<TransactionEnd> aborts = partition->open_transactions();
+      for (const TransactionEnd& abort : aborts) {
         found({id.topic, id.partition, abort, [partition, report](const TransactionEnd& end) {
                  if (partition->end_transaction(end)) report(partition->id().topic, partition->id().partition, end);
                }});
       }
-    }
+      return !aborts.empty();
+    });
     coordinator::GroupCoordinator& groups = coordinators.groups->coordinator();
     groups.list_transactions([&groups, found, report](PartitionIndex partition, const TransactionEnd& abort) {
       found({std::string(metadata::kOffsetsTopic), partition, abort,

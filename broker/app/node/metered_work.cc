@@ -8,6 +8,7 @@ namespace millrace::app {
 std::vector<control::PartitionMeter::Replica> metered_replicas(replication::PartitionManager& partitions) {
   using Coordinator = control::PartitionMeter::Coordinator;
   std::vector<control::PartitionMeter::Replica> all;
+  all.reserve(partitions.open_count());
   for (const auto& partition : partitions.all()) {
     const replication::PartitionSummary now = partition->summary();
     all.push_back(

@@ -81,6 +81,7 @@ Status ImageBuilder::apply_encoded(Offset offset, BytesView value) {
 ImagePointer ImageBuilder::image() {
   shared_ = true;
   maps_shared_ = true;
+  for (const auto& [id, topic] : own_topics_) topic->partitions.shrink_to_fit();
   own_topics_.clear();
   own_quotas_.reset();
   own_group_configs_.reset();

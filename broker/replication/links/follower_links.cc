@@ -122,7 +122,11 @@ void FollowerLinks::apply(metadata::ImagePointer image) {
     const size_t now = change.now != nullptr ? change.now->partitions.size() : 0;
     const size_t all = std::max(now, change.before != nullptr ? change.before->partitions.size() : 0);
     if (change.now != nullptr) assign_turns(*change.now);
+    const size_t comparable = change.now != nullptr && change.before != nullptr && change.before->config == known.config
+                                  ? std::min(now, change.before->partitions.size())
+                                  : 0;
     for (size_t i = 0; i < all; ++i) {
+      if (i < comparable && change.before->partitions[i] == known.partitions[i]) continue;
       consider({known.id, PartitionIndex{static_cast<int32_t>(i)}}, i < now ? &change.now->partitions[i] : nullptr,
                changes);
     }

@@ -34,7 +34,7 @@ std::shared_ptr<Partition> PartitionManager::find(const Uuid& topic_id, Partitio
 
 size_t PartitionManager::open_count() const { return state_->table.size(); }
 
-std::vector<std::shared_ptr<Partition>> PartitionManager::all() const { return state_->table.all(); }
+PartitionList PartitionManager::all() const { return state_->table.all(); }
 
 const storage::LogDir& PartitionManager::directory() const { return *state_->options.dir; }
 
@@ -190,6 +190,10 @@ void PartitionManager::apply(metadata::ImagePointer image) {
   std::vector<Opening> openings;
   std::vector<std::shared_ptr<Partition>> leaving;
   bool removed = false;
+  PartitionConfigs configs(*image, state.options.config);
+  const bool is_reconfigured = metadata::broker_config_differs(*before, *image, state.options.config.self) ||
+                               has_backup(*before) != has_backup(*image) ||
+                               version_level(*before) != version_level(*image);
 
   for (const metadata::TopicChange& change : metadata::TopicChanges::between(*before, *image)) {
     const bool is_same_topic = change.before != nullptr && change.now != nullptr &&
@@ -219,12 +223,15 @@ void PartitionManager::apply(metadata::ImagePointer image) {
       }
     }
     if (change.now == nullptr) continue;
-    const PartitionConfig config = partition_config(*image, *change.now, state.options.config);
+    const PartitionConfig config = configs.of(*change.now);
+    const bool has_same_config = is_same_topic && !is_reconfigured && before->mirrors == image->mirrors &&
+                                 change.before->config == change.now->config;
     if (config.log.is_tiered()) state.tiered_topics[config.log.tier.id] = change.now->id;
     for (size_t i = 0; i < change.now->partitions.size(); ++i) {
       const PartitionIndex index{static_cast<int32_t>(i)};
       const metadata::PartitionImage& placed = change.now->partitions[i];
       if (!state.is_here(placed)) continue;
+      if (has_same_config && i < change.before->partitions.size() && change.before->partitions[i] == placed) continue;
       state.note_seeking(change.now->id, index, placed.seeks_longest_log());
       if (const auto partition = is_same_topic ? state.table.find(change.now->id, index) : nullptr) {
         state.give_remote_log(*partition, config.log.tier.id);
@@ -258,20 +265,14 @@ void PartitionManager::apply(metadata::ImagePointer image) {
     is_logged(state.write_checkpoints());
   }
 
-  if (metadata::broker_config_differs(*before, *image, state.options.config.self) ||
-      has_backup(*before) != has_backup(*image) || version_level(*before) != version_level(*image)) {
+  if (is_reconfigured) {
     state.cleaner_pace.set(*image, state.options.config);
-    std::map<Uuid, PartitionConfig> configs;
     for (const auto& partition : state.table.all()) {
-      const metadata::TopicImage* topic = image->find_topic(partition->topic_id());
-      if (topic == nullptr) continue;
-      const auto [at, added] = configs.try_emplace(topic->id);
-      if (added) at->second = partition_config(*image, *topic, state.options.config);
-      partition->set_config(at->second);
+      if (const metadata::TopicImage* topic = image->find_topic(partition->topic_id()))
+        partition->set_config(configs.of(*topic));
     }
     for (auto& [id, opening] : state.missing) {
-      if (const metadata::TopicImage* topic = image->find_topic(opening.topic_id))
-        opening.config = partition_config(*image, *topic, state.options.config);
+      if (const metadata::TopicImage* topic = image->find_topic(opening.topic_id)) opening.config = configs.of(*topic);
     }
   }
 

@@ -18,6 +18,7 @@
 #include "broker/metadata/image/gone_replicas.h"
 #include "broker/metadata/image/log_end.h"
 #include "broker/replication/isr_changes.h"
+#include "broker/replication/manager/partition_scan.h"
 #include "broker/replication/partition.h"
 #include "broker/storage/disk/log_dir.h"
 #include "broker/storage/storage_metrics.h"
@@ -75,8 +76,8 @@ class PartitionManager {
   std::shared_ptr<Partition> find(std::string_view topic, PartitionIndex partition) const;
   std::shared_ptr<Partition> find(const Uuid& topic_id, PartitionIndex partition) const;
   size_t open_count() const;
-  io::DiskThreads& disk_threads() const;                // for all reads of the logs that the page cache cannot serve
-  std::vector<std::shared_ptr<Partition>> all() const;  // sorted by topic and partition
+  io::DiskThreads& disk_threads() const;  // for all reads of the logs that the page cache cannot serve
+  PartitionList all() const;
 
   // Makes the partitions here, their logs, configuration and leadership equal to `image`. If a log cannot be opened,
   // logs that, leaves the partition out of find() and tries again at the next call.

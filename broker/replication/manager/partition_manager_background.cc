@@ -25,8 +25,9 @@ void PartitionManager::start() {
     state->remove_left_over();
     state->measure_strays();
     state->schedule_retention();
-    state->schedule_recovery_checkpoint();
-    state->schedule_log_start_checkpoint();
+    state->schedule_checkpoint(kRecoveryCheckpointIntervalMs, &State::write_recovery_points,
+                               state->recovery_point_scan);
+    state->schedule_checkpoint(kLogStartCheckpointIntervalMs, &State::write_log_starts, state->log_start_scan);
     state->schedule_high_watermark_checkpoint();
     state->schedule_cleaning();
     state->watch_reserve();
@@ -51,24 +52,18 @@ void PartitionManager::State::schedule_retention() {
   });
 }
 
-void PartitionManager::State::schedule_recovery_checkpoint() {
-  options.background->run_after(interval(options, kRecoveryCheckpointIntervalMs), [this] {
-    is_logged(write_recovery_points());
-    schedule_recovery_checkpoint();
-  });
-}
-
-void PartitionManager::State::schedule_log_start_checkpoint() {
-  options.background->run_after(interval(options, kLogStartCheckpointIntervalMs), [this] {
-    is_logged(write_log_starts());
-    schedule_log_start_checkpoint();
+void PartitionManager::State::schedule_checkpoint(const ConfigKey& period, Status (State::*write)(),
+                                                  PartitionScan& scan) {
+  options.background->run_after(interval(options, period), [this, &period, write, &scan] {
+    if (scan.has_changes(table.all()) && !(this->*write)()) scan = {};
+    schedule_checkpoint(period, write, scan);
   });
 }
 
 void PartitionManager::State::schedule_high_watermark_checkpoint() {
   options.background->run_after(interval(options, kHighWatermarkCheckpointIntervalMs), [this] {
-    is_logged(write_high_watermarks());
-    for (const std::shared_ptr<Partition>& partition : table.all()) partition->backup().retry_inherited();
+    is_logged(update_high_watermarks());
+    inherited_scan.visit(table.all(), [](const auto& partition) { return partition->backup().retry_inherited(); });
     schedule_high_watermark_checkpoint();
   });
 }
@@ -216,7 +211,38 @@ Status PartitionManager::State::write_high_watermarks() {
     const Result<PartitionOffsets> at = partition->offsets_of_log();
     if (at) offsets[{partition->id().topic, partition->id().partition}] = at->kept_high_watermark;
   }
-  if (offsets == written_high_watermarks) return ok();
+  return offsets == written_high_watermarks ? ok() : store_high_watermarks(std::move(offsets));
+}
+
+// The last written offsets are at least as new as the previous scan, so the changes since then complete them.
+Status PartitionManager::State::update_high_watermarks() {
+  {
+    MutexLock lock(checkpoint_mutex);
+    std::vector<std::shared_ptr<Partition>> changed;
+    const bool is_new = high_watermark_scan.visit(table.all(), [&](const auto& partition) {
+      changed.push_back(partition);
+      return false;
+    });
+    if (!is_new && written_high_watermarks) {
+      storage::OffsetCheckpoint& offsets = *written_high_watermarks;
+      bool differs = false;
+      for (const auto& partition : changed) {
+        const Result<PartitionOffsets> at = partition->offsets_of_log();
+        const std::pair key(partition->id().topic, partition->id().partition);
+        if (at && partition->is_replicated()) {
+          const auto [entry, is_added] = offsets.try_emplace(key);
+          differs |= std::exchange(entry->second, at->kept_high_watermark) != at->kept_high_watermark || is_added;
+        } else {
+          differs |= offsets.erase(key) != 0;
+        }
+      }
+      return differs ? store_high_watermarks(std::move(offsets)) : ok();
+    }
+  }
+  return write_high_watermarks();
+}
+
+Status PartitionManager::State::store_high_watermarks(storage::OffsetCheckpoint offsets) {
   Status written = options.dir->write_high_watermarks(offsets);
   if (written) {
     written_high_watermarks = std::move(offsets);

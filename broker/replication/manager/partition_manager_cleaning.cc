@@ -40,7 +40,13 @@ void PartitionManager::State::schedule_cleaning() {
 void PartitionManager::State::begin_cleaning() {
   std::optional<storage::CleaningPlan> best;
   std::shared_ptr<Partition> chosen;
-  for (const std::shared_ptr<Partition>& partition : table.all()) {
+  PartitionList::Partitions compacted;
+  cleaning_scan.visit(table.all(), [&](const std::shared_ptr<Partition>& partition) {
+    const bool compacts = partition->compacts_locally();
+    if (compacts) compacted.push_back(partition);
+    return compacts;
+  });
+  for (const std::shared_ptr<Partition>& partition : compacted) {
     if (stopping) return;
     if (uncleanable.contains({partition->topic_id(), partition->id().partition})) continue;
     Result<std::optional<storage::CleaningPlan>> plan = partition->plan_cleaning();

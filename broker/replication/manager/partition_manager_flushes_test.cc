@@ -54,7 +54,8 @@ class SharedFlushesTest : public PartitionManagerTest {
         appended.push_back(partition->append(make_batch(Values{value}), Acks::all).value());
       scheduler_.run_for(std::chrono::milliseconds(1));
       machine_.flusher.run_due();
-      for (size_t i = 0; i < all.size(); ++i) ASSERT_TRUE(all[i]->is_acknowledged(appended[i]).value());
+      auto next = appended.begin();
+      for (const auto& partition : all) ASSERT_TRUE(partition->is_acknowledged(*next++).value());
     }
   }
   void cut_power() {

@@ -64,8 +64,9 @@ Result<std::unique_ptr<PartitionManager>> PartitionManager::open(PartitionManage
   };
 
   std::vector<Opening> openings;
+  PartitionConfigs configs(*image, state->options.config);
   for (const auto& [name, topic] : image->topics()) {
-    const PartitionConfig config = partition_config(*image, *topic, state->options.config);
+    const PartitionConfig config = configs.of(*topic);
     if (config.log.is_tiered()) state->tiered_topics[config.log.tier.id] = topic->id;
     for (size_t i = 0; i < topic->partitions.size(); ++i) {
       if (!state->is_here(topic->partitions[i])) continue;

@@ -185,6 +185,8 @@ struct PartitionManager::State {
   Status write_log_starts() EXCLUDES(checkpoint_mutex);
   Status write_cleaner_offsets() EXCLUDES(checkpoint_mutex);
   Status write_high_watermarks() EXCLUDES(checkpoint_mutex);
+  Status update_high_watermarks() EXCLUDES(checkpoint_mutex);  // reads only the partitions that have changed
+  Status store_high_watermarks(storage::OffsetCheckpoint offsets) REQUIRES(checkpoint_mutex);
   void remove_later(std::vector<std::string> paths, int64_t delay_ms);  // any thread
   void run_on_disk_thread(Duration delay, std::function<void()> task);  // any thread
   // On the background loop, but retention and measure_strays() also on a disk thread.
@@ -195,8 +197,8 @@ struct PartitionManager::State {
   Backoff opening_backoff{std::chrono::seconds(1), std::chrono::seconds(30)};
   TimePoint opening_due{};
   void count_failed();
-  void schedule_recovery_checkpoint();
-  void schedule_log_start_checkpoint();
+  void schedule_checkpoint(const ConfigKey& period, Status (State::*write)(), PartitionScan& scan);
+  PartitionScan recovery_point_scan, log_start_scan, high_watermark_scan, inherited_scan;
   void schedule_high_watermark_checkpoint();
   void enforce_retention();
   void remove_left_over();
@@ -209,6 +211,7 @@ struct PartitionManager::State {
   Status step_cleaning(bool& done);
   void end_cleaning(const Status& outcome);
   std::optional<Cleaning> cleaning;
+  PartitionScan cleaning_scan;
   std::set<std::pair<Uuid, PartitionIndex>> uncleanable;  // compaction failed; no retry before a restart
 
   // partition_manager_journal.cc

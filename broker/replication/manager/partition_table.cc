@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <tuple>
 #include <utility>
 
 #include "broker/storage/producers/producer_state.h"
@@ -68,19 +69,23 @@ std::shared_ptr<Partition> PartitionTable::find(const Uuid& topic_id, PartitionI
   return partition == nullptr ? nullptr : *partition;
 }
 
-std::vector<std::shared_ptr<Partition>> PartitionTable::all() const {
-  std::vector<std::shared_ptr<Partition>> result;
-  {
-    ReadLock lock(*this);
-    result.reserve(size_);
-    for (const auto& [id, topic] : by_id_) {
-      for (const auto& partition : topic->partitions) {
-        if (partition != nullptr) result.push_back(partition);
-      }
+PartitionList PartitionTable::all() const {
+  ReadLock lock(*this);
+  const MutexLock list_lock(list_mutex_);
+  if (list_ != nullptr) return PartitionList(list_);
+  std::vector<const Topic*> topics;
+  topics.reserve(by_id_.size());
+  for (const auto& [id, topic] : by_id_) topics.push_back(topic.get());
+  std::ranges::sort(topics, {}, [](const Topic* topic) { return std::tie(topic->name, topic->id); });
+  PartitionList::Partitions partitions;
+  partitions.reserve(size_);
+  for (const Topic* topic : topics) {
+    for (const auto& partition : topic->partitions) {
+      if (partition != nullptr) partitions.push_back(partition);
     }
   }
-  std::sort(result.begin(), result.end(), [](const auto& a, const auto& b) { return a->id() < b->id(); });
-  return result;
+  list_ = std::make_shared<const PartitionList::Partitions>(std::move(partitions));
+  return PartitionList(list_);
 }
 
 size_t PartitionTable::size() const {
@@ -89,7 +94,9 @@ size_t PartitionTable::size() const {
 }
 
 void PartitionTable::insert(std::shared_ptr<Partition> partition) {
+  decltype(list_) outdated;  // released after the locks
   WriteLock lock(*this);
+  outdated.swap(list_);
   std::unique_ptr<Topic>& topic = by_id_[partition->topic_id()];
   if (topic == nullptr) {
     topic = std::make_unique<Topic>();
@@ -107,6 +114,7 @@ void PartitionTable::insert(std::shared_ptr<Partition> partition) {
 
 void PartitionTable::erase(const Partition& partition) {
   std::shared_ptr<Partition> last_reference;  // released after the locks, because it may close files
+  decltype(list_) outdated;
   WriteLock lock(*this);
   const auto found = by_id_.find(partition.topic_id());
   if (found == by_id_.end()) return;
@@ -114,6 +122,7 @@ void PartitionTable::erase(const Partition& partition) {
   const auto index = static_cast<size_t>(partition.id().partition.value());
   if (index >= topic.partitions.size() || topic.partitions[index].get() != &partition) return;
   last_reference = std::move(topic.partitions[index]);
+  outdated.swap(list_);
   --size_;
   if (std::any_of(topic.partitions.begin(), topic.partitions.end(), [](const auto& p) { return p != nullptr; })) return;
   if (const auto named = by_name_.find(topic.name); named != by_name_.end() && named->second == &topic) {

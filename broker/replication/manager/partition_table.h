@@ -11,6 +11,7 @@
 #include "broker/base/mutex.h"
 #include "broker/base/strong_id.h"
 #include "broker/base/uuid.h"
+#include "broker/replication/manager/partition_scan.h"
 #include "broker/replication/partition.h"
 
 namespace millrace::replication {
@@ -24,7 +25,7 @@ class PartitionTable {
 
   std::shared_ptr<Partition> find(std::string_view topic, PartitionIndex index) const;
   std::shared_ptr<Partition> find(const Uuid& topic_id, PartitionIndex index) const;
-  std::vector<std::shared_ptr<Partition>> all() const;  // sorted by topic and partition
+  PartitionList all() const;  // the same list until the table changes
   size_t size() const;
 
   void insert(std::shared_ptr<Partition> partition);  // replaces a partition with the same topic id and index
@@ -49,6 +50,8 @@ class PartitionTable {
   std::unordered_map<Uuid, std::unique_ptr<Topic>> by_id_;
   std::unordered_map<std::string_view, Topic*> by_name_;  // keys point into the topics' names
   size_t size_ = 0;
+  mutable Mutex list_mutex_;  // Readers take it after their stripe. Writers do not need it.
+  mutable std::shared_ptr<const PartitionList::Partitions> list_;  // null after a change
 };
 
 }  // namespace millrace::replication

@@ -57,9 +57,9 @@ Offset Log::segment_start(Offset at) const { return state_->segments[state_->seg
 Offset Log::flushed_offset() const { return state_->flushed; }
 bool Log::is_offline() const { return state_->offline; }
 std::optional<Offset> Log::damaged_at() const { return state_->damaged_at; }
-const LogConfig& Log::config() const { return state_->options.config; }
+const LogConfig& Log::config() const { return *state_->options.config; }
 void Log::set_config(const LogConfig& config) {
-  if (config.tier.id != state_->options.config.tier.id) state_->tiered_start.reset();
+  if (config.tier.id != state_->options.config->tier.id) state_->tiered_start.reset();
   state_->options.config = config;
 }
 

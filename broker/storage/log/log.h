@@ -10,6 +10,7 @@
 #include "broker/base/bytes.h"
 #include "broker/base/clock.h"
 #include "broker/base/result.h"
+#include "broker/base/shared_value.h"
 #include "broker/base/strong_id.h"
 #include "broker/base/uuid.h"
 #include "broker/io/file_system.h"
@@ -58,7 +59,7 @@ struct LogOptions {
   PartitionIndex partition;
   Uuid topic_id;   // cluster_mismatch if partition.metadata names another topic
   Uuid copy_id{};  // unless it is zero: cluster_mismatch if the log was not created with it; see metadata::kCopyId
-  LogConfig config;
+  SharedValue<LogConfig> config;
   Clock* clock = nullptr;
   bool clean_shutdown = false;        // the broker stopped cleanly: trust indexes and producer snapshots
   Offset recovery_point{0};           // records below it were flushed: recovery starts at its segment

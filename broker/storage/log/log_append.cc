@@ -14,8 +14,8 @@ void Log::State::assign_epoch(LeaderEpoch epoch, Offset start) {
 }
 
 int64_t Log::State::roll_ms() {
-  const int64_t age = options.config.roll_ms();
-  const int64_t jitter_max = std::min(options.config.segment_jitter_ms, age);
+  const int64_t age = options.config->roll_ms();
+  const int64_t jitter_max = std::min(options.config->segment_jitter_ms, age);
   if (jitter_max <= 0) return age;
   // A hash of the segment's identity serves as the random number, so a restart does not change it.
   constexpr uint64_t kGoldenRatio = 0x9E3779B97F4A7C15;
@@ -32,7 +32,7 @@ Status Log::State::roll_if_due(size_t bytes, Offset last_offset, Timestamp max_t
   const int64_t relative = last_offset.value() - segment.base().value();
   const bool offsets_run_out = relative > std::numeric_limits<int32_t>::max();
   if (segment.is_empty() && !offsets_run_out) return ok();
-  const LogConfig& config = options.config;
+  const LogConfig& config = *options.config;
   const bool full = segment.size() + bytes > config.roll_bytes();
   // Uses the records' time if they have one, so that a copy of old records is split like the original.
   const Timestamp age = segment.first_timestamp() >= 0 && max_timestamp >= 0
@@ -128,7 +128,7 @@ void Log::State::added(const protocol::BatchHeader& header, BytesView batch, Tim
   if (hints == nullptr) hints = std::make_unique<PositionHints>();
   hints->add_append({header.base_offset, active().base(), active().size()});
   if (end() == flushing) unflushed_since = options.clock->now();
-  active().add_batch(header, options.config.index_interval_bytes);
+  active().add_batch(header, options.config->index_interval_bytes);
   assign_epoch(header.leader_epoch, header.base_offset);
   if (epochs.begins_at(header.base_offset)) ++epochs_changes;  // the checkpoint lacks an epoch without records
   if (header.has(protocol::kControlBit)) {
@@ -143,7 +143,7 @@ void Log::State::added(const protocol::BatchHeader& header, BytesView batch, Tim
 
 Result<AppendInfo> Log::append_as_leader(Bytes batch, LeaderEpoch epoch) {
   if (state_->offline) return state_->offline_error();
-  auto checked = check_client_batch(std::move(batch), state_->options.config, state_->options.clock->wall_ms());
+  auto checked = check_client_batch(std::move(batch), *state_->options.config, state_->options.clock->wall_ms());
   if (!checked) {
     state_->metrics.refused_batches.add();
     return std::move(checked).error();
@@ -168,14 +168,14 @@ Result<AppendInfo> Log::append_as_leader(CheckedBatch batch, LeaderEpoch epoch) 
     state.metrics.refused_batches.add();
     return std::move(earlier).error();
   }
-  const bool by_log_time = state.options.config.timestamp_type == TimestampType::log_append_time;
+  const bool by_log_time = state.options.config->timestamp_type == TimestampType::log_append_time;
   if (const auto& duplicate = *earlier) {
     state.metrics.duplicate_batches.add();
     return AppendInfo{.first_offset = duplicate->first_offset(),
                       .last_offset = duplicate->last_offset,
                       .log_append_time_ms = by_log_time ? duplicate->timestamp : kNoTimestamp,
                       .duplicate = true,
-                      .flush_before_ack = state.options.config.flush_messages == 1};
+                      .flush_before_ack = state.options.config->flush_messages == 1};
   }
 
   if (header.has(protocol::kTransactionalBit) && batch.opens == TransactionStart::no &&
@@ -212,7 +212,7 @@ Result<AppendInfo> Log::State::append_one(std::byte* bytes, size_t size, protoco
   added(header, batch, options.clock->wall_ms());
   return AppendInfo{.first_offset = header.base_offset,
                     .last_offset = header.last_offset(),
-                    .flush_before_ack = end().value() - flushing.value() >= options.config.flush_messages};
+                    .flush_before_ack = end().value() - flushing.value() >= options.config->flush_messages};
 }
 
 // A leader that has compacted its log may answer a fetch with an empty batch that begins before this log's end. Cuts
@@ -281,7 +281,7 @@ Result<AppendInfo> Log::append_as_follower(Bytes batches, LeaderEpoch epoch_max)
     do {
       run_bytes += headers[next++].total_bytes();
     } while (next < headers.size() &&
-             state.active().size() + run_bytes + headers[next].total_bytes() <= state.options.config.roll_bytes() &&
+             state.active().size() + run_bytes + headers[next].total_bytes() <= state.options.config->roll_bytes() &&
              headers[next].last_offset().value() - state.active().base().value() <=
                  std::numeric_limits<int32_t>::max());
     TRY(state.write_run(batches.view().subspan(run_at, run_bytes)));
@@ -294,7 +294,7 @@ Result<AppendInfo> Log::append_as_follower(Bytes batches, LeaderEpoch epoch_max)
   return AppendInfo{
       .first_offset = headers.front().base_offset,
       .last_offset = headers.back().last_offset(),
-      .flush_before_ack = state.end().value() - state.flushing.value() >= state.options.config.flush_messages};
+      .flush_before_ack = state.end().value() - state.flushing.value() >= state.options.config->flush_messages};
 }
 
 }  // namespace millrace::storage

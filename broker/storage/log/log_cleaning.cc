@@ -20,7 +20,7 @@ bool is_older(Timestamp time, Timestamp now_ms, int64_t by_ms) {
 
 Result<std::optional<CleaningPlan>> Log::plan_cleaning(Offset below, Offset replicated_to) {
   State& state = *state_;
-  const LogConfig& config = state.options.config;
+  const LogConfig& config = *state.options.config;
   std::optional<CleaningPlan> none;
   if (state.offline || !config.compacts_locally() || state.segments.size() < 2) return none;
   CleaningPlan plan{.directory = state.options.directory,

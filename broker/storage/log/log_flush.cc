@@ -125,8 +125,8 @@ std::optional<TimePoint> Log::State::new_records_due() const {
   if (flushing < segments.back()->base()) return options.clock->now();
   // Treats many years as unlimited too, because a time point counts nanoseconds.
   constexpr int64_t kMillisecondsMax = INT64_MAX / 4'000'000;
-  if (options.config.flush_ms > kMillisecondsMax) return std::nullopt;
-  return unflushed_since + std::chrono::milliseconds(options.config.flush_ms);
+  if (options.config->flush_ms > kMillisecondsMax) return std::nullopt;
+  return unflushed_since + std::chrono::milliseconds(options.config->flush_ms);
 }
 
 }  // namespace millrace::storage

@@ -161,7 +161,7 @@ Result<ReadInfo> Log::read(Offset from, const ReadLimits& limits) {
   TRY_ASSIGN(ReadInfo read, state.read_at(start, below, limits));
   // Only compaction leaves batches without records. Without it, the batches in a range of the file are not read.
   const bool may_lack_records =
-      state.options.config.compact || state.cleaned_to > state.log_start || std::holds_alternative<Bytes>(read.data);
+      state.options.config->compact || state.cleaned_to > state.log_start || std::holds_alternative<Bytes>(read.data);
   if (limits.skips_to_record && may_lack_records && read.size_bytes() != 0) {
     TRY_ASSIGN(const protocol::BatchHeader header, first_header(read));
     if (!surely_reaches(header, from)) {

@@ -67,7 +67,7 @@ Status Log::State::open_segments(std::vector<Offset> bases) {
 // is reported and is never served. After the recovery point, the first damage ends the log.
 Status Log::State::recover_segments(size_t first) {
   // Acknowledgements rely on flushes only if every record is flushed first. Then few records are unflushed.
-  const bool rewrites = options.rewrites || options.config.flush_messages == 1;
+  const bool rewrites = options.rewrites || options.config->flush_messages == 1;
   const auto may_cut = [this](bool is_incomplete) { return is_incomplete ? ok() : report_loss(); };
   for (size_t i = first; i < segments.size(); ++i) {
     Segment& segment = *segments[i];
@@ -84,7 +84,7 @@ Status Log::State::recover_segments(size_t first) {
     // Damage in the middle of flushed records stays in place in every segment, even if another segment follows.
     TRY_ASSIGN(const Segment::Recovery result,
                segment.recover(
-                   options.recovery_point, rewrites, options.config.index_interval_bytes,
+                   options.recovery_point, rewrites, options.config->index_interval_bytes,
                    [&](const protocol::BatchHeader& header) {
                      // The checkpoint has the epochs of flushed batches. A batch's own epoch has no
                      // checksum.

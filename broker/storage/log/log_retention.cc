@@ -39,7 +39,7 @@ Result<Log::RetentionWork> Log::enforce_retention(Offset below, Ages ages) {
   State& state = *state_;
   RetentionWork work;
   if (state.offline) return state.offline_error();
-  const LogConfig& config = state.options.config;
+  const LogConfig& config = *state.options.config;
   const Clock& clock = *state.options.clock;
   const Timestamp now = clock.earliest_ms();
   // The producers that open() has found count from then on, by a clock that no other broker had confirmed yet.

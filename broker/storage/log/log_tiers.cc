@@ -25,7 +25,7 @@ Status Log::State::load_tier_marker(const std::vector<io::DirectoryEntry>& entri
   Offset start = options.remote_end >= first_base ? options.remote_start : first_base;
   for (const io::DirectoryEntry& entry : entries) {
     if (!entry.name.starts_with(kTierMarkerPrefix)) continue;
-    const std::string stem = tier_marker_stem(options.config), path = io::join_path(options.directory, entry.name);
+    const std::string stem = tier_marker_stem(*options.config), path = io::join_path(options.directory, entry.name);
     const auto marked =
         entry.name.starts_with(stem) ? parse_number<int64_t>(entry.name.substr(stem.size())) : std::nullopt;
     if (marked && tier_marker.empty()) {
@@ -42,8 +42,9 @@ Status Log::State::load_tier_marker(const std::vector<io::DirectoryEntry>& entri
 }
 
 Status Log::State::mark_start(Offset start) {
-  if (!options.config.is_tiered()) return ok();
-  std::string path = io::join_path(options.directory, tier_marker_stem(options.config) + std::to_string(start.value()));
+  if (!options.config->is_tiered()) return ok();
+  std::string path =
+      io::join_path(options.directory, tier_marker_stem(*options.config) + std::to_string(start.value()));
   if (path == tier_marker) return ok();
   ++names;
   const auto mark = [&]() -> Status {
