@@ -63,6 +63,12 @@ Task<Result<RoundResponse>> Agent::serve(Step step, RoundRequest request) {
   co_return work->response;
 }
 
+uint64_t Agent::activity() {
+  // A random number also differs from those of an earlier process.
+  if (scan_.has_changes(context_.partitions->all()) || rewrite_ != nullptr) activity_ = context_.random->next();
+  return activity_;
+}
+
 void Agent::drop_abandoned() {
   constexpr Duration kIdleTimeout = std::chrono::seconds(30);
   if (context_.clock->now() - asked_at_ > kIdleTimeout) work_.reset();

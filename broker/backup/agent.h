@@ -3,6 +3,7 @@
 #include "broker/backup/catalog.h"
 #include "broker/backup/erasure.h"
 #include "broker/backup/writer.h"
+#include "broker/replication/manager/partition_scan.h"
 
 namespace millrace::backup {
 
@@ -19,6 +20,8 @@ class Agent {
   // Step::upload waits for a second, and then answers with `has_work` if the upload is still running.
   Task<Result<RoundResponse>> serve(Step step, RoundRequest request);
   void drop_abandoned();  // call it at intervals; it closes the files of a round that has not been continued
+
+  uint64_t activity();  // see Step::activity
 
  private:
   // The state of one round. Destroying it cancels the upload and closes the files.
@@ -75,6 +78,8 @@ class Agent {
   TimePoint asked_at_{};
   std::unique_ptr<Rewrite> rewrite_;
   std::shared_ptr<Work> work_;
+  replication::PartitionScan scan_;
+  uint64_t activity_ = 0;
 };
 
 }  // namespace millrace::backup

@@ -44,7 +44,8 @@ struct Backups::State {
   }
 
   Task<Result<Bytes>> take_step(Step step, Bytes body) {
-    if (step < Step::prepare || step > Step::holds) co_return Errc::unsupported_version;
+    if (step < Step::prepare || step > Step::activity) co_return Errc::unsupported_version;
+    if (step == Step::activity) co_return encode_value(agent.activity());
     if (step == Step::download) {
       CO_TRY_ASSIGN(const Uuid id, decode_value<Uuid>(body.view()));
       co_return encode_value(downloader.poll(id));

@@ -17,6 +17,7 @@ enum class Step : int8_t {
   upload,    // is repeated until it has finished
   download,  // The request is the ID of a restore, and the response a DownloadProgress.
   holds,     // Likewise, but `done` has the partitions whose hold should end. Earlier releases refuse it.
+  activity,  // The response is a number that changes whenever a partition does. Earlier releases refuse it.
 };
 
 struct RoundRequest {

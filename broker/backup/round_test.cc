@@ -15,6 +15,21 @@ TEST_F(BackupTest, slow_partitions_share_one_pack_and_idle_ones_cost_nothing) {
   EXPECT_EQ(keys_with("/points/").size(), points + 2);
 }
 
+TEST_F(BackupTest, an_idle_cluster_runs_few_rounds_but_backs_up_the_next_record_at_once) {
+  trickle(1);
+  int rounds = 0;
+  before_step_ = [&](Step step) { rounds += step == Step::prepare ? 1 : 0; };
+  pass(seconds(24));
+  EXPECT_LE(rounds, 6);
+  for (int pause = 3; pause < 6; ++pause) {
+    pass(seconds(pause));
+    const size_t packs = keys_with("/packs/").size();
+    append("plain", {value_at(pause - 2)});
+    pass(std::chrono::milliseconds(1100));
+    EXPECT_EQ(keys_with("/packs/").size(), packs + 1);
+  }
+}
+
 TEST_F(BackupTest, commits_wait_while_the_ends_are_noted) {
   create(std::string(metadata::kTransactionsTopic), 1);
   publish_all();

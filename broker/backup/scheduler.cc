@@ -37,6 +37,7 @@ Task<Done> Scheduler::run() {
     if (!is_responsible) {
       if (last_->time != 0) last_ = std::make_shared<const Point>();
       failures_ = 0;
+      idle_.reset();
       pruning_problem_.clear();
     } else if (left <= kCheckInterval) {
       began = context_.clock->now();
@@ -104,14 +105,34 @@ Task<Status> Scheduler::check_bucket(const BackupState& state) {
   co_return ok();
 }
 
+Task<Scheduler::Activity> Scheduler::ask_for_activity(metadata::ImagePointer image) {
+  std::vector<Completion<Result<Bytes>>> calls;
+  for (const BrokerId broker : image->alive_brokers()) calls.push_back(context_.call(broker, Step::activity, {}));
+  std::vector<uint64_t> numbers;
+  for (Completion<Result<Bytes>>& pending : calls) {
+    const Result<Bytes> body = co_await pending;
+    if (const Result<uint64_t> number = body ? decode_value<uint64_t>(body->view()) : body.error())
+      numbers.push_back(*number);
+  }
+  co_return numbers.size() == calls.size() ? Activity(std::move(numbers)) : std::nullopt;
+}
+
 Task<Status> Scheduler::write_point(metadata::ImagePointer image) {
+  const std::optional<IdleRound> idle = std::exchange(idle_, std::nullopt);
+  Activity activity;
+  if (idle) activity = co_await ask_for_activity(image);
   const BackupState state = recovery_of(*image).backup;
   if (context_.clock->earliest_ms() == 0) co_return Error{Errc::io, "the brokers have not compared their clocks yet"};
   const Timestamp now_ms = context_.clock->earliest_ms() - clock_error_ms_;
-  Point point{.time = std::max(now_ms, state.claimed + 1),
-              .metadata = metadata_for_point(*image),
-              .packs = last_->packs,
-              .partitions = last_->partitions};
+  const Timestamp time = std::max(now_ms, state.claimed + 1);
+  const bool is_due = time - last_->time >= context_.intervals_ms(metadata::kIdleBackupIntervals);
+  if (idle && activity && activity == idle->activity && image == idle->image && !is_due && invalidated_.empty() &&
+      !last_->metadata.empty()) {
+    idle_ = idle;
+    co_return ok();
+  }
+  Point point{
+      .time = time, .metadata = metadata_for_point(*image), .packs = last_->packs, .partitions = last_->partitions};
   const std::set<PartitionId> invalidated = invalidated_;
   for (const PartitionId& id : invalidated) point.partitions.erase(id);
   if (last_->image) drop_earlier_copies(*last_->image, *image, point.partitions);
@@ -122,7 +143,6 @@ Task<Status> Scheduler::write_point(metadata::ImagePointer image) {
     clock_error_ms_ += now_ms - round.median_time();
     co_return Error{Errc::io, "the clocks of the brokers differ"};
   }
-  const bool is_due = point.time - last_->time >= context_.intervals_ms(metadata::kIdleBackupIntervals);
   const bool improves = point.inconsistency.empty() && !last_->inconsistency.empty();
   if (has_work || is_due || improves || point.metadata != last_->metadata) {
     co_await round.cut();
@@ -142,8 +162,9 @@ Task<Status> Scheduler::write_point(metadata::ImagePointer image) {
     point.image = image;
     last_ = std::make_shared<const Point>(point);
   }
-  if (point.inconsistency.empty()) co_return ok();
-  co_return Error{Errc::io, point.inconsistency};
+  if (!point.inconsistency.empty()) co_return Error{Errc::io, point.inconsistency};
+  if (!has_work) idle_ = IdleRound{image, activity};
+  co_return ok();
 }
 
 BackupState Scheduler::with_point(BackupState state, const Point& point) {

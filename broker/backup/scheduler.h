@@ -21,6 +21,9 @@ class Scheduler {
   // Runs a round unless nothing has changed. It commits the time before any upload, and the point after all objects
   // and the point itself are stored. It also fails if the point is inconsistent, but commits that point.
   Task<Status> write_point(metadata::ImagePointer image);
+  // Returns each broker's answer to Step::activity, or nothing if one has failed.
+  using Activity = std::optional<std::vector<uint64_t>>;
+  Task<Activity> ask_for_activity(metadata::ImagePointer image);
   // Returns the state to commit for a stored point. This is the only place where anchors are added and expire.
   metadata::BackupState with_point(metadata::BackupState state, const Point& point);
   // Does nothing until the last point has expired. It then commits a state without points, deletes the objects and
@@ -37,6 +40,12 @@ class Scheduler {
   PointPointer last_ = std::make_shared<const Point>();
   std::string probe_key_;  // see RoundRequest
   std::set<PartitionId> invalidated_;
+  // Set if the last round was consistent and found nothing new. While its inputs stay the same, so would the next.
+  struct IdleRound {
+    metadata::ImagePointer image;
+    Activity activity;  // from before it began
+  };
+  std::optional<IdleRound> idle_;
   int failures_ = 0;  // in a row
   TimePoint check_at_ = TimePoint::min(), pruned_at_ = TimePoint::min();
   TimePoint expired_at_ = TimePoint::min();
