@@ -53,6 +53,9 @@ struct ControllerHost::Active {
       : writer(quorum, tenure, next, std::move(drained)) {}
   Writer writer;
   std::shared_ptr<metadata::LocalController> controller;
+  // Used only on the loop.
+  bool has_extra_tick = false;
+  BrokerId failing = kNoBroker;  // the last one that was reported as gone
 };
 
 ControllerHost::ControllerHost(ControllerHostOptions options)
@@ -116,12 +119,24 @@ std::shared_ptr<metadata::LocalController> ControllerHost::controller() const {
 void ControllerHost::note_gone(metadata::BrokerGone gone, std::function<void()> done) {
   const std::shared_ptr<metadata::LocalController> active = controller();
   if (active == nullptr) return done();
-  active->note_gone(gone, [active, gone, done = std::move(done)](const Result<Unit>& outcome) {
+  std::weak_ptr<Active> term;
+  {
+    const MutexLock lock(mutex_);
+    term = active_;
+  }
+  active->note_gone(gone, [this, active, term, gone, done = std::move(done)](const Result<Unit>& outcome) {
     done();
-    if (outcome) {
-      kLog.info("fenced a broker whose process has ended: its address refuses the connections of two brokers",
-                {{"broker", gone.id}});
-    } else {
+    options_.loop->post([this, term, gone, is_accepted = static_cast<bool>(outcome)] {
+      const std::shared_ptr<Active> still = term.lock();
+      const bool is_repeated = still != nullptr && still->has_extra_tick && still->failing == gone.id;
+      if (is_accepted && !is_repeated) {
+        kLog.info("fenced a broker whose process has ended: its address refuses the connections of two brokers",
+                  {{"broker", gone.id}});
+      }
+      if (still != nullptr) still->failing = gone.id;
+      tick(term, /*is_extra=*/true);  // The partitions that exceed one command do not wait for the regular tick.
+    });
+    if (!outcome) {
       kLog.info("did not fence a broker whose process seems to have ended",
                 {{"broker", gone.id}, {"why", outcome.error().to_string()}});
     }
@@ -134,10 +149,12 @@ void ControllerHost::note_refused(BrokerId broker, const Error& why) {
   kLog.warn("refused a broker that cannot join the cluster; it will stop", {{"broker", broker}, {"why", words}});
 }
 
-void ControllerHost::tick(std::weak_ptr<Active> waiting) {
+void ControllerHost::tick(std::weak_ptr<Active> waiting, bool is_extra) {
   const std::shared_ptr<Active> active = waiting.lock();
   if (active == nullptr || !is_active()) return;
-  active->controller->tick([this, waiting](const Result<metadata::TickReply>& reply) {
+  // Several series of steps at once would keep heartbeats waiting.
+  if (is_extra && std::exchange(active->has_extra_tick, true)) return;
+  active->controller->tick([this, waiting, is_extra](const Result<metadata::TickReply>& reply) {
     if (reply && !reply->awaited.empty() && awaited_.is_new(reply->awaited)) {
       kLog.warn("after the accepted loss, partitions have no leader until these brokers have reported their records",
                 {{"brokers", reply->awaited}});
@@ -147,9 +164,13 @@ void ControllerHost::tick(std::weak_ptr<Active> waiting) {
     }
     const bool more = reply && reply->more;
     const Duration pause = reply ? reply->pause : metadata::kTickInterval;
-    options_.loop->post([this, waiting, more, pause] {
-      if (more) return tick(waiting);
-      options_.loop->run_after(pause, [this, waiting] { tick(waiting); });
+    options_.loop->post([this, waiting, is_extra, more, pause] {
+      if (!is_extra) {
+        options_.loop->run_after(pause, [this, waiting] { tick(waiting); });
+      } else if (const std::shared_ptr<Active> still = waiting.lock()) {
+        still->has_extra_tick = false;
+      }
+      if (more) tick(waiting, /*is_extra=*/true);
     });
   });
 }

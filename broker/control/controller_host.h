@@ -67,7 +67,7 @@ class ControllerHost final : public ControllerServer {
  private:
   class Writer;
   struct Active;
-  void tick(std::weak_ptr<Active> active);
+  void tick(std::weak_ptr<Active> active, bool is_extra = false);  // An extra one continues unfinished work.
   void note_refused(BrokerId broker, const Error& why);
 
   const ControllerHostOptions options_;

@@ -10,7 +10,7 @@
 
 namespace millrace::control {
 
-inline constexpr size_t kIsrChangesPerCallMax = 5000;  // far below the limit of a message between brokers
+inline constexpr size_t kIsrChangesPerCallMax = 2000;  // Heartbeats wait for the call before them.
 // After this time the outcome is unknown and the leader repeats the change. A working controller answers in
 // milliseconds.
 inline constexpr std::chrono::seconds kIsrCallTimeout{3};

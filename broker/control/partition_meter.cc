@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <ranges>
 
 namespace millrace::control {
 namespace {
@@ -17,14 +18,28 @@ double share_of_request(uint64_t requests, uint64_t accesses) {
 
 }  // namespace
 
-// The counters begin again if the replica was removed and created again.
-const PartitionMeter::History* PartitionMeter::history_of(const Replica& replica) const {
-  const auto found = histories_.find({replica.topic, replica.partition});
-  if (found == histories_.end() || found->second.leads != replica.leads) return nullptr;
-  const replication::ClientTraffic &now = replica.traffic, &before = found->second.counters;
-  const bool continues = now.written_bytes >= before.written_bytes && now.read_bytes >= before.read_bytes &&
-                         now.writes >= before.writes && now.reads >= before.reads;
-  return continues ? &found->second : nullptr;
+// Gives each replica's position its history, if that continues. The counters begin again if the replica was removed and
+// created again.
+void PartitionMeter::line_up(std::span<const Replica> replicas) {
+  const auto key_of = [](const auto& one) { return std::pair(one.topic, one.partition); };
+  const auto key_of_history = [&](const std::optional<History>& history) { return key_of(history.value()); };
+  if (!std::ranges::equal(replicas, histories_, {}, key_of, key_of_history)) {
+    auto before = std::exchange(histories_, decltype(histories_)(replicas.size()));
+    std::ranges::sort(before, {}, key_of_history);
+    for (size_t i = 0; i < replicas.size(); ++i) {
+      const auto found = std::ranges::lower_bound(before, key_of(replicas[i]), {}, key_of_history);
+      if (found != before.end() && key_of_history(*found) == key_of(replicas[i])) histories_[i] = *found;
+    }
+  }
+  for (size_t i = 0; i < replicas.size(); ++i) {
+    std::optional<History>& history = histories_[i];
+    if (!history) continue;
+    const replication::ClientTraffic &now = replicas[i].traffic, &before = history->counters;
+    const bool continues = history->leads == replicas[i].leads && now.written_bytes >= before.written_bytes &&
+                           now.read_bytes >= before.read_bytes && now.writes >= before.writes &&
+                           now.reads >= before.reads;
+    if (!continues) history.reset();
+  }
 }
 
 // The broker counts a coordinator's requests only in total. Its partitions share them by their recent writes, such as
@@ -40,10 +55,11 @@ void PartitionMeter::measure(TimePoint now, std::span<const Replica> replicas, R
   const double kept = std::exp2(-(passed / kHalfLife));
   uint64_t bytes = 0, uploaded = 0, writes = 0, reads = 0;
   double group_weights = 0, transaction_weights = 0;
-  for (const Replica& replica : replicas) {
+  line_up(replicas);
+  for (const auto& [replica, old] : std::views::zip(replicas, histories_)) {
     bytes += replica.size_bytes;
     uploaded += replica.uploaded_bytes;
-    if (const History* const old = history_of(replica)) {
+    if (old) {
       writes += replica.traffic.writes - old->counters.writes;
       reads += replica.traffic.reads - old->counters.reads;
       (replica.coordinator == Coordinator::groups ? group_weights : transaction_weights) +=
@@ -57,11 +73,14 @@ void PartitionMeter::measure(TimePoint now, std::span<const Replica> replicas, R
       static_cast<double>(requests.of_transactions - requests_.of_transactions) / std::max(1.0, transaction_weights);
   requests_ = requests;
 
-  decltype(histories_) histories;
   std::vector<metadata::PartitionLoad> loads;
-  for (const Replica& replica : replicas) {
-    History history{.began = now, .leads = replica.leads, .counters = replica.traffic};
-    if (const History* const old = history_of(replica)) {
+  for (auto&& [replica, old] : std::views::zip(replicas, histories_)) {
+    History history{.topic = replica.topic,
+                    .partition = replica.partition,
+                    .leads = replica.leads,
+                    .began = now,
+                    .counters = replica.traffic};
+    if (old) {
       using Traffic = replication::ClientTraffic;
       const auto added = [&](uint64_t Traffic::*counter) {
         return static_cast<double>(replica.traffic.*counter - old->counters.*counter);
@@ -75,7 +94,7 @@ void PartitionMeter::measure(TimePoint now, std::span<const Replica> replicas, R
                       coordinator_weight(replica, *old) *
                           (replica.coordinator == Coordinator::groups ? of_groups : of_transactions);
     }
-    histories.emplace(std::pair(replica.topic, replica.partition), history);
+    old = history;
     const auto rate = [&](double sum) { return history.seconds > 0 ? sum / history.seconds : 0; };
     if (!replica.leads && rate(history.read_bytes) < 1) continue;
     const auto per_minute = [&](double sum) {
@@ -91,15 +110,29 @@ void PartitionMeter::measure(TimePoint now, std::span<const Replica> replicas, R
                      .reads = per_minute(history.reads),
                      .measured_seconds = replica.leads ? static_cast<uint32_t>(seconds) : 0});
   }
-  histories_ = std::move(histories);
+  std::vector<metadata::PartitionLoad> busy;
+  if (replicas.size() > metadata::kPartitionLoadsPerHeartbeatMax) {
+    const auto has_clients = [](const metadata::PartitionLoad& load) { return load.writes > 0 || load.read_bytes > 0; };
+    std::ranges::copy(
+        loads | std::views::filter(has_clients) | std::views::take(metadata::kPartitionLoadsPerHeartbeatMax),
+        std::back_inserter(busy));
+  }
   const MutexLock lock(mutex_);
+  busy_ = std::move(busy);
   log_bytes_ = bytes;
   uploaded_bytes_ = uploaded;
   if (untaken_.empty() || loads.size() <= metadata::kPartitionLoadsPerHeartbeatMax) untaken_ = std::move(loads);
 }
 
+bool PartitionMeter::repeat_busy() {
+  const MutexLock lock(mutex_);
+  repeats_busy_ = !busy_.empty();
+  return repeats_busy_;
+}
+
 std::vector<metadata::PartitionLoad> PartitionMeter::take() {
   const MutexLock lock(mutex_);
+  if (std::exchange(repeats_busy_, false)) return busy_;
   if (untaken_.size() <= metadata::kPartitionLoadsPerHeartbeatMax) return std::exchange(untaken_, {});
   const auto begin = untaken_.end() - metadata::kPartitionLoadsPerHeartbeatMax;
   std::vector<metadata::PartitionLoad> portion(begin, untaken_.end());

@@ -33,6 +33,21 @@ TEST_F(PartitionMeterTest, a_rate_is_right_at_once_and_follows_a_change_within_m
   EXPECT_EQ(meter_.log_bytes(), 700U);
 }
 
+TEST_F(PartitionMeterTest, a_broker_with_many_replicas_can_repeat_the_loads_of_those_with_clients) {
+  after(10, 1'000);
+  EXPECT_FALSE(meter_.repeat_busy());
+  std::vector<PartitionMeter::Replica> all(3 * metadata::kPartitionLoadsPerHeartbeatMax, replica_);
+  for (size_t i = 0; i < all.size(); ++i) all[i].partition = PartitionIndex{static_cast<int32_t>(i)};
+  meter_.measure(now_ += std::chrono::seconds(5), all, {});
+  all[7].traffic.writes += 100;
+  meter_.measure(now_ += std::chrono::seconds(5), all, {});
+  ASSERT_TRUE(meter_.repeat_busy());
+  const std::vector<metadata::PartitionLoad> busy = meter_.take();
+  ASSERT_EQ(busy.size(), 1U);
+  EXPECT_EQ(busy[0].partition, PartitionIndex{7});
+  EXPECT_EQ(meter_.take().size(), metadata::kPartitionLoadsPerHeartbeatMax);
+}
+
 TEST_F(PartitionMeterTest, measuring_begins_again_with_a_new_leadership_or_a_new_log) {
   after(100, 1'000);
   replica_.leads = false;

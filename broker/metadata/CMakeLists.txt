@@ -16,7 +16,7 @@ broker_library(metadata COLD
     image/image_store.cc image/listener.cc image/topic_name.cc image/tiers.cc image/recovery.cc image/earlier_backup.cc
     placement/balancer.cc placement/balancer_moves.cc placement/decide_decommission.cc placement/decide_growth.cc placement/decide_reassignment.cc
     placement/decide_rebalance.cc placement/leader_balance.cc placement/placement.cc placement/present_leaders.cc
-    placement/disk_room.cc placement/outage.cc placement/preview.cc
+    placement/disk_room.cc placement/outage.cc placement/partition_limits.cc placement/preview.cc
     placement/survey.cc placement/time_left.cc
     records/access_records.cc records/image_builder.cc records/image_builder_access.cc records/records.cc
     records/image_builder_tiers.cc records/tier_records.cc records/image_builder_recovery.cc records/recovery_records.cc
@@ -33,7 +33,8 @@ broker_library(metadata COLD
     controller/decide_permits_test.cc controller/decide_quotas_test.cc controller/decide_topics_test.cc
     controller/decide_mirrors_test.cc controller/decide_tiers_test.cc controller/decide_recovery_test.cc
     placement/balancer_test.cc placement/balancer_moves_test.cc placement/outage_test.cc placement/preview_test.cc
-    placement/decide_reassignment_test.cc placement/decide_rebalance_test.cc placement/placement_test.cc
+    placement/decide_reassignment_test.cc placement/decide_rebalance_test.cc placement/partition_limits_test.cc
+    placement/placement_test.cc state/fail_over_test.cc
     records/image_builder_test.cc records/records_test.cc
     state/accepted_loss_test.cc state/cluster_report_test.cc state/load_table_test.cc state/log_search_test.cc state/partition_rules_test.cc
   APART

@@ -203,7 +203,7 @@ void Broker::measure_partitions() {
     add_requests(requests, clients.services.handlers[row].api, clients.server->metrics().apis[row].requests.value());
   }
   membership.partition_meter.measure(clock().now(), all, requests);
-  loops_.load->run_after(control::PartitionMeter::kMeasureEvery, [this] { measure_partitions(); });
+  loops_.load->run_after(control::PartitionMeter::pause_after(all.size()), [this] { measure_partitions(); });
 }
 
 // With a hung disk, the broker cannot append to its metadata log, and so does not learn of new leaders either.

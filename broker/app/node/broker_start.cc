@@ -193,6 +193,8 @@ Status Broker::open_quorum(Loops loops, Transports transports, std::function<voi
     on_image(now);
     // The controller creates a topic of the same name only after all brokers have reported the deletion.
     if (is_serving() && metadata::deletes_topics(*before, *now)) membership.lifecycle->hurry();
+    const bool has_new_controller = now->controller != before->controller && now->controller != kNoBroker;
+    if (is_serving() && has_new_controller && membership.partition_meter.repeat_busy()) membership.lifecycle->hurry();
     const metadata::BrokerImage *const was = before->find_broker(config_.id), *const is = now->find_broker(config_.id);
     if (is_serving() && was != nullptr && was->takes_leadership() && is != nullptr && is->fenced) {
       kLog.info("the controller has fenced this broker although it is running; sending a heartbeat at once");

@@ -1,6 +1,7 @@
 #include "broker/metadata/config/metadata_config.h"
 
 #include "broker/metadata/config/balancing_config.h"
+#include "broker/metadata/config/partition_limits_config.h"
 #include "broker/metadata/config/rack_networks.h"
 
 namespace millrace::metadata {
@@ -31,6 +32,8 @@ constexpr std::array kTable{
     kDefaultReplicationFactor,
     kAutoCreateTopics,
     kDeleteTopicEnable,
+    kMaxPartitions,
+    kMaxBrokerReplicas,
     kOffsetsTopicPartitions,
     kOffsetsTopicReplicationFactor,
     kOffsetsTopicSegmentBytes,

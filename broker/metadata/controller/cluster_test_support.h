@@ -41,7 +41,8 @@ class TestCluster {
     return {.config = {.keys = keys, .static_values = &static_config, .self = BrokerId{0}},
             .new_uuid = [this] { return uuid(); },
             .now = now,
-            .quorum = [this] { return quorum; }};
+            .quorum = [this] { return quorum; },
+            .index = &state.index};
   }
   Uuid uuid() {
     ++uuids_;

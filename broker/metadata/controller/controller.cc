@@ -236,7 +236,8 @@ class MachineController final : public LocalController {
             .new_uuid = new_uuid_,
             .now = now,
             .quorum = quorum_,
-            .pressures = state == nullptr ? nullptr : &state->balancer.pressures};
+            .pressures = state == nullptr ? nullptr : &state->balancer.pressures,
+            .index = state == nullptr ? nullptr : &state->index};
   }
   // Passes the arguments that the command's decide() takes.
   template <class Command>

@@ -193,14 +193,18 @@ Decision<Status> decide(const ControllerState& state, const BrokerGone& command,
     return decision;
   }
   PartitionChanges changes(state, context);
-  fence(changes, command.id, context.now.wall_ms);
+  changes.standing().take_away(command.id);
+  for (const BrokerId other : state.failing_over) changes.standing().take_away(other);
+  const bool is_complete = changes.fail_over({command.id});
+  if (is_complete) add(changes.records(), FenceBrokerRecord{command.id, true, false, context.now.wall_ms});
   decision.records = changes.take_records();
   std::vector<ReplicaIndex::Partition> led;
   for_each_of(state, {command.id}, [&](const TopicImage& topic, PartitionIndex index, const PartitionImage& partition) {
     if (partition.leader == command.id) led.emplace_back(topic.id, index);
     return true;
   });
-  decision.also = [id = command.id, led = std::move(led)](ControllerState& after) {
+  decision.also = [id = command.id, led = std::move(led), is_complete](ControllerState& after) {
+    if (!is_complete) after.failing_over.insert(id);
     Liveness::Contact& gone = after.liveness.of(id);
     if (!std::exchange(gone.is_gone, true)) gone.led = led;  // a repeated report sees only what is left
   };

@@ -3,11 +3,13 @@
 
 #include "broker/metadata/config/metadata_config.h"
 #include "broker/metadata/config/mirrored_config.h"
+#include "broker/metadata/config/schemas_config.h"
 #include "broker/metadata/controller/mirror_decisions.h"
 #include "broker/metadata/controller/recovery_decisions.h"
 #include "broker/metadata/controller/tier_decisions.h"
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/topic_name.h"
+#include "broker/metadata/placement/partition_limits.h"
 #include "broker/metadata/placement/placement.h"
 #include "broker/metadata/placement/reassignment.h"
 #include "broker/metadata/state/controller_state.h"
@@ -48,10 +50,11 @@ void add_topic_setting(Records& records, const TopicImage& topic, std::string_vi
       ConfigRecord{static_cast<int8_t>(ConfigResourceType::topic), topic.name, std::string(name), std::move(value)});
 }
 
-// Returns the partitions that follow those of `topic`, one for each further epoch of the source.
+// Returns the partitions that follow those of `topic`, one for each further epoch of the source. Only new copies are
+// limited: an existing one must follow its source, and a failback must be able to save its records.
 Result<std::vector<PartitionImage>> further_partitions(const ClusterImage& image, const TopicImage& topic,
                                                        const std::vector<LeaderEpoch>& epochs, int32_t factor,
-                                                       const DecisionContext& context) {
+                                                       bool is_limited, const DecisionContext& context) {
   const size_t count = epochs.size() - topic.partitions.size();
   if (count > static_cast<size_t>(kPartitionsPerCommandMax)) {
     return Error{Errc::invalid_partitions,
@@ -59,7 +62,8 @@ Result<std::vector<PartitionImage>> further_partitions(const ClusterImage& image
   }
   TRY_ASSIGN(const std::vector<Replicas> placed,
              place_partitions(image, topic.partitions, static_cast<int32_t>(count), factor, std::hash<Uuid>{}(topic.id),
-                              pressures_of(context)));
+                              pressures_for(image, context, static_cast<int64_t>(count), factor)));
+  if (is_limited) TRY(PartitionLimits(image, context).admit(placed));
   std::vector<PartitionImage> partitions;
   for (size_t i = 0; i < count; ++i) {
     partitions.push_back(new_partition(image, placed[i], context.now.wall_ms));
@@ -70,7 +74,8 @@ Result<std::vector<PartitionImage>> further_partitions(const ClusterImage& image
 }
 
 Status add_copy(Records& records, const ControllerState& state, TopicImage topic,
-                const std::vector<LeaderEpoch>& epochs, int32_t factor, const DecisionContext& context) {
+                const std::vector<LeaderEpoch>& epochs, int32_t factor, bool is_limited,
+                const DecisionContext& context) {
   const ClusterImage& image = state.image();
   TRY(check_new_topic_name(image, topic.name));
   CreateTopics creation;
@@ -85,7 +90,7 @@ Status add_copy(Records& records, const ControllerState& state, TopicImage topic
   }
   TRY(check_topic_config(topic.config));
   TRY(plan_tiering(image, nullptr, topic.config, context));
-  TRY_ASSIGN(topic.partitions, further_partitions(image, topic, epochs, factor, context));
+  TRY_ASSIGN(topic.partitions, further_partitions(image, topic, epochs, factor, is_limited, context));
   add_tiering_change(records, image, nullptr, topic.config);
   add_whole_topic(records, topic);
   return ok();
@@ -102,7 +107,8 @@ Status add_new_copy(Records& records, const ControllerState& state, const Follow
   TopicImage topic{.id = id, .name = command.name, .partitions = {}, .config = *command.config};
   if (has_copy_id(state.image(), command))
     topic.config[std::string(kCopyId)] = id.to_string() + "/" + context.new_uuid().to_string();
-  TRY(add_copy(records, state, std::move(topic), command.epochs, factor, context));
+  const bool is_limited = !is_registry_topic(command.name, context.config);
+  TRY(add_copy(records, state, std::move(topic), command.epochs, factor, is_limited, context));
   add_entry(records, {.id = id,
                       .name = command.name,
                       .mirror = command.mirror,
@@ -235,7 +241,8 @@ Status add_change(Records& records, const ControllerState& state, const FollowTo
   }
   if (command.epochs.size() <= topic->partitions.size()) return ok();
   const auto factor = static_cast<int32_t>(replicas_before(topic->partitions.front()).size());
-  TRY_ASSIGN(std::vector<PartitionImage> added, further_partitions(image, *topic, command.epochs, factor, context));
+  TRY_ASSIGN(std::vector<PartitionImage> added,
+             further_partitions(image, *topic, command.epochs, factor, /*is_limited=*/false, context));
   auto index = static_cast<int32_t>(topic->partitions.size());
   for (PartitionImage& partition : added)
     add(records, PartitionRecord{topic->id, PartitionIndex{index++}, std::move(partition)});
@@ -278,7 +285,7 @@ Status add_change(Records& records, const ControllerState& state, const CreateSa
                                     {std::string(topic_config::kRetentionMs), "-1"},
                                     {std::string(topic_config::kRetentionBytes), "-1"}}};
   TRY(add_copy(records, state, saved, std::vector(topic->partitions.size(), last_epoch_of(*topic)),
-               static_cast<int32_t>(replicas_before(topic->partitions.front()).size()), context));
+               static_cast<int32_t>(replicas_before(topic->partitions.front()).size()), /*is_limited=*/false, context));
   add_entry(records, {.id = saved.id, .name = saved.name, .mirror = entry->mirror, .stage = Stage::receiving});
   MirroredTopic next = *entry;
   next.saved_in = saved.id;

@@ -44,6 +44,14 @@ class MirrorDecisions : public ::testing::Test {
   const Uuid id_ = Uuid::from_random(77, 78);
 };
 
+TEST_F(MirrorDecisions, a_full_cluster_refuses_a_new_copy_but_follows_the_source_of_an_existing_one) {
+  cluster_.static_config["millrace.max.partitions"] = "1";
+  EXPECT_THAT(change(FollowTopic{"m", "u", Uuid::from_random(5, 6), Uuid(), {LeaderEpoch{0}}, ConfigValues(), 3}),
+              ::testing::HasSubstr("its limit is 1"));
+  EXPECT_EQ(follow({500, 0}, {}), "ok");
+  EXPECT_EQ(topic().partitions.size(), 2U);
+}
+
 TEST_F(MirrorDecisions, a_copy_follows_the_partitions_epochs_and_settings_of_its_source) {
   EXPECT_EQ(alter("min.insync.replicas", "2"), "ok");
   EXPECT_THAT(alter("retention.ms", "6"), ::testing::HasSubstr("change it at the source"));

@@ -40,7 +40,7 @@ Status check_origin(const AlterPartition& command, const AlterPartition::Item& i
 }
 
 // Checks the members of the new in-sync set. The leader may be shutting down: a replica that gets in sync takes over.
-Status check_members(const ClusterImage& image, const AlterPartition& command, const AlterPartition::Item& item,
+Status check_members(const ControllerState& state, const AlterPartition& command, const AlterPartition::Item& item,
                      const std::string& words, const PartitionImage& now) {
   std::set<BrokerId> seen;
   for (const AlterPartition::Member& member : item.isr) {
@@ -57,12 +57,14 @@ Status check_members(const ClusterImage& image, const AlterPartition& command, c
     return Error{Errc::invalid_argument, words + ": the new in-sync replica set does not contain the leader"};
   }
   for (const AlterPartition::Member& member : item.isr) {
-    const BrokerImage* broker = image.find_broker(member.id);
+    const BrokerImage* broker = state.image().find_broker(member.id);
     const char* why = nullptr;
     if (broker == nullptr) {
       why = " is not registered";
     } else if (broker->fenced) {
       why = " is fenced";
+    } else if (state.failing_over.contains(member.id) && !holds(now.isr, member.id)) {
+      why = " is being fenced";
     } else if (broker->in_controlled_shutdown && member.id != command.leader) {
       why = " is shutting down";
     } else if (member.epoch != -1 && member.epoch != broker->epoch) {
@@ -101,7 +103,7 @@ AlteredPartition alter(PartitionChanges& changes, const ControllerState& state, 
   answer.outcome = check_origin(command, item, words, now);
   const bool withdraws = is_withdrawal(command, item, now);
   if (answer.outcome && withdraws) answer.outcome = check_leader_is_intact(state, words, now.leader);
-  if (answer.outcome && !item.renews && !withdraws) answer.outcome = check_members(image, command, item, words, now);
+  if (answer.outcome && !item.renews && !withdraws) answer.outcome = check_members(state, command, item, words, now);
   if (!answer.outcome) return answer;
   if (changes.changed(*topic, item.partition)) {
     answer.outcome = Error{Errc::invalid_update_version, words + " appears more than once in the request"};

@@ -38,7 +38,7 @@ Silence silence(const ControllerState& state, const DecisionContext& context) {
 // Fences them once they have no partitions left, so that no fenced broker ever leads.
 bool fence_silent(PartitionChanges& changes, const std::set<BrokerId>& silent, Timestamp now_ms) {
   for (const BrokerId id : silent) changes.standing().take_away(id);
-  if (!changes.depart(silent)) return false;
+  if (!changes.fail_over(silent)) return false;
   for (const BrokerId id : silent) add(changes.records(), FenceBrokerRecord{id, true, false, now_ms});
   return true;
 }
@@ -133,6 +133,7 @@ Decision<TickReply> decide(const ControllerState& state, const Tick&, const Deci
   decision.also = [=](ControllerState& after) {
     if (stood_still) after.liveness.begin(now);
     after.ticked_at = now;
+    after.failing_over = complete ? std::set<BrokerId>() : silent;
     if (has_purged) after.purged_at = now;
     if (tried) after.causes_seen = causes;
     if (balanced) after.balanced_at = now;

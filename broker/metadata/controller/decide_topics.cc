@@ -7,6 +7,7 @@
 #include "broker/metadata/controller/tier_decisions.h"
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/topic_name.h"
+#include "broker/metadata/placement/partition_limits.h"
 #include "broker/metadata/placement/placement.h"
 #include "broker/metadata/state/decisions.h"
 
@@ -71,8 +72,27 @@ Result<std::vector<Replicas>> plan_placement(const ClusterImage& image, const Ne
                                                std::to_string(kPartitionsPerCommandMax) +
                                                " that one request can create"};
   }
-  return place_partitions(image, {}, partitions, or_default(topic.replication_factor, kDefaultReplicationFactor), seed,
-                          pressures_of(context));
+  const int32_t factor = or_default(topic.replication_factor, kDefaultReplicationFactor);
+  return place_partitions(image, {}, partitions, factor, seed, pressures_for(image, context, partitions, factor));
+}
+
+// Returns the name of a topic that folds to `folded`, or "". Looks up each spelling if there are few.
+std::string_view find_folded(const ClusterImage& image, const std::string& folded) {
+  constexpr size_t kSeparatorsMax = 8;
+  std::vector<size_t> separators;
+  for (size_t at = folded.find('_'); at != std::string::npos; at = folded.find('_', at + 1)) separators.push_back(at);
+  if (separators.size() > kSeparatorsMax) {
+    for (const auto& [existing, topic] : image.topics()) {
+      if (std::ranges::equal(existing, folded, {}, [](char c) { return c == '.' ? '_' : c; })) return existing;
+    }
+    return {};
+  }
+  std::string name = folded;
+  for (size_t dots = 0; dots < size_t{1} << separators.size(); ++dots) {
+    for (size_t i = 0; i < separators.size(); ++i) name[separators[i]] = (dots >> i & 1) != 0 ? '.' : '_';
+    if (const TopicImage* const topic = image.find_topic(name)) return topic->name;
+  }
+  return {};
 }
 
 Status check_free(const ClusterImage& image, const std::string& name, const std::set<std::string>& folded_new) {
@@ -85,9 +105,7 @@ Status check_free(const ClusterImage& image, const std::string& name, const std:
   std::string_view other;
   // Only two names that both have '.' or '_' can collide.
   if (folded.find('_') != std::string::npos) {
-    for (const auto& [existing, topic] : image.topics()) {
-      if (existing.size() == folded.size() && folded_topic_name(existing) == folded) other = existing;
-    }
+    other = find_folded(image, folded);
     if (folded_new.contains(folded)) other = "another topic of the request";
   }
   if (other.empty()) return ok();
@@ -202,6 +220,7 @@ Decision<CreateTopicsReply> decide(const ClusterImage& image, const CreateTopics
   std::set<std::string> folded_new;
   std::set<std::string_view> duplicates_answered;
   size_t partitions_made = 0;
+  PartitionLimits limits(image, context);
   for (const NewTopic& topic : command.topics) {
     if (mentions[topic.name] > 1) {
       if (duplicates_answered.insert(topic.name).second) {
@@ -220,6 +239,9 @@ Decision<CreateTopicsReply> decide(const ClusterImage& image, const CreateTopics
     if (plan && partitions_made + plan->partitions.size() > static_cast<size_t>(kPartitionsPerCommandMax)) {
       plan = Error{Errc::policy_violation,
                    "one request can create at most " + std::to_string(kPartitionsPerCommandMax) + " partitions"};
+    }
+    if (plan && !is_registry_topic(topic.name, context.config)) {
+      if (Status fits = limits.admit(plan->partitions); !fits) plan = std::move(fits).error();
     }
     if (!plan) {
       decision.reply.topics.emplace_back(topic.name, std::move(plan).error());

@@ -10,6 +10,15 @@ namespace {
 using Assignments = std::vector<std::pair<PartitionIndex, std::vector<BrokerId>>>;
 PartitionIndex p(int32_t index) { return PartitionIndex{index}; }
 
+TEST(CreateTopics, names_collide_with_few_and_with_many_separators) {
+  TestCluster cluster(1);
+  for (const std::string& end : std::vector<std::string>{"", "._._._._._"}) {
+    ASSERT_TRUE(cluster.create({.name = "a.b_c.d" + end}));
+    EXPECT_EQ(TestCluster::code(cluster.create({.name = "a_b.c.d" + end})), Errc::invalid_topic);
+    EXPECT_TRUE(cluster.create({.name = "a_b-c.d" + end}));
+  }
+}
+
 TEST(CreateTopics, a_topic_gets_the_partitions_replicas_and_configuration_it_asks_for) {
   TestCluster cluster(3);
   const auto created =

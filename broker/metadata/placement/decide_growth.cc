@@ -2,6 +2,7 @@
 
 #include "broker/metadata/config/schemas_config.h"
 #include "broker/metadata/image/mirrors.h"
+#include "broker/metadata/placement/partition_limits.h"
 #include "broker/metadata/placement/placement.h"
 #include "broker/metadata/placement/reassignment.h"
 #include "broker/metadata/state/decisions.h"
@@ -38,7 +39,7 @@ Result<std::vector<Replicas>> plan_growth(const ClusterImage& image, const GrowT
   const size_t factor = replicas_before(topic->partitions.front()).size();
   if (!grow.assignments) {
     return place_partitions(image, topic->partitions, added, static_cast<int32_t>(factor), std::hash<Uuid>{}(topic->id),
-                            pressures_of(context));
+                            pressures_for(image, context, added, static_cast<int32_t>(factor)));
   }
   if (grow.assignments->size() != static_cast<size_t>(added)) {
     return Error{Errc::invalid_replica_assignment, std::to_string(added) +
@@ -60,6 +61,7 @@ Decision<CreatePartitionsReply> decide(const ClusterImage& image, const CreatePa
   for (const GrowTopic& grow : command.topics) ++mentions[grow.name];
   std::set<std::string_view> duplicates_answered;
   size_t made = 0;
+  PartitionLimits limits(image, context);
   for (const GrowTopic& grow : command.topics) {
     if (mentions[grow.name] > 1) {
       if (duplicates_answered.insert(grow.name).second) {
@@ -72,6 +74,9 @@ Decision<CreatePartitionsReply> decide(const ClusterImage& image, const CreatePa
     if (plan && made + plan->size() > static_cast<size_t>(kPartitionsPerCommandMax)) {
       plan = Error{Errc::policy_violation,
                    "one request can create at most " + std::to_string(kPartitionsPerCommandMax) + " partitions"};
+    }
+    if (plan) {
+      if (Status fits = limits.admit(*plan); !fits) plan = std::move(fits).error();
     }
     if (!plan) {
       decision.reply.topics.emplace_back(grow.name, std::move(plan).error());

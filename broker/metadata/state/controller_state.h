@@ -2,6 +2,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 
 #include "broker/base/clock.h"
 #include "broker/base/strong_id.h"
@@ -100,6 +101,7 @@ struct ControllerState {
   uint64_t causes_seen = 0;  // ReplicaIndex::causes() at the last check of waiting partitions
   TimePoint balanced_at{};   // last check of preferred leaders
   std::optional<TimePoint> ticked_at;
+  std::set<BrokerId> failing_over;     // failed brokers that need further commands before they are fenced
   std::optional<TimePoint> purged_at;  // when topics have last left the trash to free a disk
   std::map<BrokerId, DrainPace> pace;  // of brokers being decommissioned
   std::optional<MovePace> move_pace;   // none: no recent moves

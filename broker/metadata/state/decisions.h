@@ -27,6 +27,8 @@ struct FormerController {
   TimePoint until{};
 };
 
+class ReplicaIndex;
+
 // The inputs of decisions besides the state.
 struct DecisionContext {
   BrokerConfigView config;         // for defaults such as num.partitions
@@ -34,6 +36,7 @@ struct DecisionContext {
   machine::Now now;
   std::function<QuorumView()> quorum;             // called by few decisions; empty: there is no quorum
   const planner::Pressures* pressures = nullptr;  // for new partitions; null: none are known
+  const ReplicaIndex* index = nullptr;            // of the image; null: a decision that needs it builds its own
 };
 inline planner::Pressures pressures_of(const DecisionContext& context) {
   return context.pressures == nullptr ? planner::Pressures() : *context.pressures;

@@ -66,13 +66,37 @@ void PartitionChanges::put(const TopicImage& topic, PartitionIndex index, Partit
 }
 
 bool PartitionChanges::depart(const std::set<BrokerId>& brokers, BrokerId lost) {
+  return depart(brokers, lost, [](const auto&...) { return true; });
+}
+
+bool PartitionChanges::fail_over(const std::set<BrokerId>& brokers) {
+  // Heartbeats wait for the step before them. But each step looks through all partitions, so there must not be many.
+  constexpr size_t kFewReplicas = 1'000, kStepsMax = 25;
+  size_t replicas = 0;
+  for (const BrokerId id : brokers) replicas += static_cast<size_t>(state_.index.counts(id).replicas);
+  if (replicas <= kFewReplicas) return depart(brokers);
+  size_max_ = std::clamp(replicas / kStepsMax, kFewReplicas, size_max_);
+  std::span<const LoadTable::Entry> loads;
+  const auto has_clients = [&](const TopicImage& topic, PartitionIndex index, const PartitionImage&) {
+    const auto at = static_cast<size_t>(index.value());
+    if (at == 0) loads = state_.loads.of(topic.id);
+    return at < loads.size() && (loads[at].traffic.writes > 0 || loads[at].traffic.read_bytes > 0);
+  };
+  const auto is_led = [&](const auto&, PartitionIndex, const PartitionImage& now) {
+    return brokers.contains(now.leader);
+  };
+  if (!depart(brokers, kNoBroker, has_clients) || size() > 0) return false;
+  return depart(brokers, kNoBroker, is_led) && depart(brokers);
+}
+
+bool PartitionChanges::depart(const std::set<BrokerId>& brokers, BrokerId lost, const Selection& is_selected) {
   const auto is_concerned = [&](const PartitionImage& partition) {
     return brokers.contains(partition.leader) ||
            std::any_of(partition.isr.begin(), partition.isr.end(), [&](BrokerId id) { return brokers.contains(id); }) ||
            (lost != kNoBroker && holds(partition.elr, lost));
   };
   return for_each_of(state_, brokers, [&](const TopicImage& topic, PartitionIndex index, const PartitionImage& now) {
-    if (!is_concerned(now) || changed(topic, index)) return true;
+    if (!is_selected(topic, index, now) || !is_concerned(now) || changed(topic, index)) return true;
     PartitionImage wanted = now;
     if (lost != kNoBroker) remove_lost(wanted, lost);
     const std::optional<PartitionImage> after =

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -23,7 +24,7 @@ class PartitionChanges {
 
   Standing& standing() { return standing_; }
   Timestamp now_ms() const { return context_.now.wall_ms; }
-  bool full() const { return changed_.size() >= static_cast<size_t>(kPartitionsPerCommandMax); }
+  bool full() const { return changed_.size() >= size_max_; }
   size_t size() const { return changed_.size(); }
   bool changed(const TopicImage& topic, PartitionIndex index) const { return changed_.contains({topic.id, index}); }
   PartitionRules rules(const TopicImage& topic);  // without those that differ between its partitions
@@ -40,6 +41,10 @@ class PartitionChanges {
   // Removes brokers that may no longer lead from all leaderships, and from in-sync sets that have other members.
   // `lost`: see SettleOptions. Returns false if full() stopped it.
   bool depart(const std::set<BrokerId>& brokers, BrokerId lost = kNoBroker);
+  // Like depart(), for brokers that have failed. If they have many replicas, it takes smaller steps, changes the
+  // partitions with clients in commands of their own, and then those that they lead. After false, call it again in the
+  // next command.
+  bool fail_over(const std::set<BrokerId>& brokers);
   // Elects leaders for partitions without one where that is now possible, and completes reassignments. Returns false if
   // full() stopped it.
   bool settle_waiting();
@@ -48,11 +53,14 @@ class PartitionChanges {
   std::vector<machine::Record>& records() { return records_; }
 
  private:
+  using Selection = std::function<bool(const TopicImage&, PartitionIndex, const PartitionImage&)>;
+  bool depart(const std::set<BrokerId>& brokers, BrokerId lost, const Selection& is_selected);
   PartitionRules rules(const TopicImage& topic, PartitionIndex index);
 
   const ControllerState& state_;
   const DecisionContext& context_;
   Standing standing_;
+  size_t size_max_ = kPartitionsPerCommandMax;
   std::map<Uuid, PartitionRules> rules_;
   std::set<ReplicaIndex::Partition> changed_;
   std::optional<ReplicaIndex::Partition> confirmed_;
