@@ -8,6 +8,7 @@ broker_library(server
     foreign_protocol.cc
     forwarded_requests.cc
     frame_decoder.cc
+    login_queue.cc
     peer_requests.cc
     purgatory.cc
     reactor.cc
@@ -27,6 +28,7 @@ broker_library(server
     error_map_test.cc
     forwarding_test.cc
     frame_decoder_test.cc
+    login_queue_test.cc
     peer_requests_test.cc
     purgatory_test.cc
     request_memory_test.cc

@@ -59,6 +59,7 @@ void Connection::read_later() {
   // Only the reactor and pending replies keep a connection alive. The callback needs no reference, because it is
   // destroyed with the stream.
   stream_->when_readable([this] {
+    if (login_timer_ != 0) return queue_login_step();
     const std::shared_ptr<Connection> self = shared_from_this();
     waits_readable_ = false;
     read();

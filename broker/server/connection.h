@@ -43,7 +43,8 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   ~Connection() override;
 
   void start();
-  // Limits frames, and closes the connection after `time_max`, until Login::is_known(). Call before start().
+  // Limits frames, and closes the connection after `time_max`, until Login::is_known(). The time in the
+  // reactor's LoginQueue does not count. Call before start().
   void await_login(size_t frame_bytes_max, Duration time_max);
   void drain();  // stops reading, and closes the connection after the last reply
   // `detail` describes what the client did, for the log; empty: do not log.
@@ -103,6 +104,8 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   void read();
   void read_turns(int& turns);
   void fail_to_read(const Error& why);
+  void queue_login_step();
+  void check_login_after(Duration time);
   void trust_client();
   void read_soon();
   void read_later();
@@ -149,6 +152,8 @@ class Connection final : public ReplySink, public std::enable_shared_from_this<C
   io::TimerId mute_timer_ = 0;
   io::TimerId stall_timer_ = 0;
   io::TimerId login_timer_ = 0;
+  TimePoint login_deadline_{};
+  bool is_in_login_queue_ = false, has_begun_login_ = false;
   std::shared_ptr<const std::string> last_client_id_;
   std::shared_ptr<const ClientBuckets> quota_;  // of last_client_id_
   uint64_t quota_generation_ = 0;

@@ -1,15 +1,36 @@
 // Connection: the time before the client has logged in, and its user afterwards.
 
 #include "broker/server/connection.h"
+#include "broker/server/login_queue.h"
 
 namespace millrace::server {
 
 void Connection::await_login(size_t frame_bytes_max, Duration time_max) {
   decoder_.set_limit(std::min(frame_bytes_max, static_cast<size_t>(shared_.config.request_bytes_max)));
-  login_timer_ = reactor_.loop().run_after(time_max, [this] {
+  login_deadline_ = shared_.clock.now() + time_max;
+  check_login_after(time_max);
+}
+
+void Connection::queue_login_step() {
+  is_in_login_queue_ = true;
+  reactor_.logins().add(!std::exchange(has_begun_login_, true), [weak = weak_from_this(), since = shared_.clock.now()] {
+    const std::shared_ptr<Connection> self = weak.lock();
+    if (self == nullptr || !self->is_open()) return;
+    self->login_deadline_ += self->shared_.clock.now() - since;
+    self->is_in_login_queue_ = self->waits_readable_ = false;
+    self->read();
+  });
+}
+
+void Connection::check_login_after(Duration time) {
+  login_timer_ = reactor_.loop().run_after(time, [this] {
     login_timer_ = 0;
     const std::shared_ptr<Connection> self = shared_from_this();
     if (info_->login->is_known()) return trust_client();
+    if (is_in_login_queue_) return check_login_after(Reactor::kLoginCheckInterval);
+    if (const Duration left = login_deadline_ - shared_.clock.now(); left > Duration::zero()) {
+      return check_login_after(left);
+    }
     if (read_at_ == TimePoint()) return close(CloseReason::authentication);  // a probe of a load balancer
     const std::string why = "the client has not logged in within its time";
     info_->login->note_failure(why);

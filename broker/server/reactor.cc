@@ -4,6 +4,7 @@
 
 #include "broker/base/ensure.h"
 #include "broker/server/connection.h"
+#include "broker/server/login_queue.h"
 
 namespace millrace::server {
 namespace {
@@ -21,7 +22,8 @@ Shared::Shared(const ServerConfig& server_config, const Clock& server_clock)
       log(kLog),
       refused(kLog, server_clock) {}
 
-Reactor::Reactor(Shared& shared, io::EventLoop& loop, size_t rows) : shared_(shared), loop_(loop), times_(rows) {}
+Reactor::Reactor(Shared& shared, io::EventLoop& loop, size_t rows)
+    : shared_(shared), loop_(loop), times_(rows), logins_(std::make_shared<LoginQueue>(loop, shared.clock)) {}
 
 std::span<std::byte> Reactor::scratch() {
   // Allocated at the first read, so that a broker without clients does not need this memory.

@@ -25,6 +25,7 @@ namespace millrace::server {
 
 class Connection;
 class Dispatcher;
+class LoginQueue;
 
 // State that all connections of a server share. Outlives them.
 struct Shared {
@@ -67,6 +68,7 @@ class Reactor {
   // if kRefusedMax wait already.
   void close_after(std::unique_ptr<io::Stream> stream, Duration delay);
   RequestTimes& times() { return times_; }
+  LoginQueue& logins() { return *logins_; }
 
   io::EventLoop& loop() { return loop_; }
   // The common read buffer. A connection calls set_reading(true) until it has processed the contents; no other
@@ -101,6 +103,7 @@ class Reactor {
   };
   std::list<Refused> refused_;
   RequestTimes times_;
+  const std::shared_ptr<LoginQueue> logins_;
 };
 
 }  // namespace millrace::server

@@ -102,7 +102,7 @@ class ServerTest : public testing::TestWithParam<uint64_t> {
     services_.purgatory = &purgatory_;
     running_ = this;
     ServerOptions options{.network = &network_,
-                          .listeners = {{"PLAINTEXT", {"broker", 0}}},
+                          .listeners = {{"PLAINTEXT", {"broker", 0}, guard_}},
                           .config = config,
                           .handlers = handlers_,
                           .services = &services_};
@@ -157,6 +157,7 @@ class ServerTest : public testing::TestWithParam<uint64_t> {
 
   static inline ServerTest* running_ = nullptr;  // the test that handlers belong to
   protocol::ApiKey api_ = kApi;                  // a test may choose another one before start()
+  ListenerGuard* guard_ = nullptr;               // likewise
   io::sim::SimClock clock_;
   io::sim::SimScheduler scheduler_{clock_, GetParam()};
   io::sim::SimNetwork network_{scheduler_};

@@ -136,9 +136,20 @@ int TlsStream::give_input(BIO* bio, char* into, size_t size, size_t* given) {
                                  ? Result<size_t>(Errc::would_block)
                                  : self.stream_->read_some({reinterpret_cast<std::byte*>(into), size});
   if (got) {
-    if (!self.first_byte_) self.first_byte_ = into[0];
-    self.input_left_ -= std::min(self.input_left_, *got);
     *given = *got;
+    // A client that has given up while it waited for its turn must not cost a handshake, or the others give up too.
+    const bool is_hello = !self.first_byte_ && into[0] == kHandshakeRecord && SSL_is_server(self.ssl_) == 1;
+    while (is_hello && *given < size) {
+      const Result<size_t> more = self.stream_->read_some({reinterpret_cast<std::byte*>(into) + *given, size - *given});
+      if (!more && more.error().code == Errc::would_block) break;
+      if (!more) {
+        self.input_error_ = more.error();
+        return 0;
+      }
+      *given += *more;
+    }
+    if (!self.first_byte_) self.first_byte_ = into[0];
+    self.input_left_ -= std::min(self.input_left_, *given);
     return 1;
   }
   if (got.error().code == Errc::would_block) {

@@ -148,6 +148,18 @@ TEST_P(TlsStreamTest, the_client_refuses_a_server_with_another_name) {
   EXPECT_FALSE(says_hello());
 }
 
+TEST_P(TlsStreamTest, a_client_that_has_left_before_its_turn_gets_no_handshake) {
+  connect();
+  client.start("hello");
+  scheduler.run_for(std::chrono::seconds(1));
+  client.stream->close();
+  scheduler.run_for(std::chrono::seconds(1));
+  server.start("");
+  ASSERT_TRUE(scheduler.run_until([this] { return server.error.has_value(); }));
+  EXPECT_EQ(server.error->code, Errc::connection_closed);
+  EXPECT_FALSE(static_cast<TlsStream&>(*server.stream).has_received());
+}
+
 TEST_P(TlsStreamTest, plain_text_fails_with_a_reason) {
   connect("server", /*client_has_tls=*/false);
   client.start(std::string("\0\0\0\x0a\0\x12\0\0\0\0\0\1\0\0", 14));

@@ -16,7 +16,8 @@
 namespace millrace::io::posix {
 namespace {
 
-constexpr int kBacklog = 1024;       // connections the kernel holds until they are accepted
+// Connections that the kernel holds until they are accepted. It lowers this to net.core.somaxconn (listen(2)).
+constexpr int kBacklog = 65'535;
 constexpr int kAcceptsPerTurn = 64;  // then the loop's other work has its turn
 constexpr Duration kNoDescriptorsPause = std::chrono::milliseconds(100);
 

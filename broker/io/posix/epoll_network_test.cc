@@ -1,17 +1,22 @@
 #include "broker/io/posix/epoll_network.h"
 
+#include <filesystem>
+#include <fstream>
 #include <future>
 #include <thread>
 
 #include <gtest/gtest.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 
 #include "broker/io/posix/posix_file_system.h"
+#include "broker/io/posix/socket_address.h"
 
 namespace millrace::io::posix {
 namespace {
@@ -116,6 +121,19 @@ TEST_F(EpollNetworkTest, memory_and_file_ranges_arrive_in_order) {
   EXPECT_EQ(received.size(), expected.size());
   EXPECT_TRUE(received == expected);
   ASSERT_TRUE(fs.remove(path));
+}
+
+TEST_F(EpollNetworkTest, the_listen_queue_is_as_long_as_the_machine_allows) {
+  uint32_t allowed = 0;
+  ASSERT_TRUE(std::ifstream("/proc/sys/net/core/somaxconn") >> allowed);
+  tcp_info info{};
+  for (const auto& entry : std::filesystem::directory_iterator("/proc/self/fd")) {
+    const int fd = std::stoi(entry.path().filename());
+    socklen_t size = sizeof info;
+    if (::getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &size) == 0 && local_endpoint(fd) == listener_->local()) break;
+  }
+  ASSERT_EQ(info.tcpi_state, TCP_LISTEN);
+  EXPECT_EQ(info.tcpi_sacked, std::min(allowed, 65'535U));  // for a listener, Linux reports the queue's limit here
 }
 
 TEST_F(EpollNetworkTest, endpoints_name_both_sides) {
