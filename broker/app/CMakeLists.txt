@@ -18,7 +18,7 @@ broker_library(app COLD KIND node
     config/config_file_test.cc config/foreign_data_test.cc config/image_variables_test.cc config/kafka_defaults_test.cc
     config/kafka_environment_test.cc config/node_config_test.cc
     metrics/app_metrics_topics_test.cc metrics/http_endpoints_test.cc metrics/plan_page_test.cc
-    node/node_admin_test.cc node/node_test.cc node/open_files_test.cc
+    node/node_admin_test.cc node/node_test.cc node/open_files_test.cc node/thread_counts_test.cc
   APART
     metrics/app_metrics_strimzi.cc node/node.cc
   TEST_DEPS io/sim

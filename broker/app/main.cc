@@ -15,9 +15,11 @@
 #include "broker/app/config/foreign_data.h"
 #include "broker/app/node/node.h"
 #include "broker/app/node/open_files.h"
+#include "broker/app/node/thread_counts.h"
 #include "broker/base/logger.h"
 #include "broker/base/mutex.h"
 #include "broker/io/posix/posix_file_system.h"
+#include "broker/io/posix/process_usage.h"
 #include "broker/io/posix/real_clock.h"
 #include "broker/storage/disk/log_dir.h"
 #include "broker/storage/storage_config.h"
@@ -27,14 +29,12 @@ namespace {
 
 enum ExitCode : int { kClean = 0, kStartFailed = 1, kUsage = 2, kDiskFailed = 3 };  // 1 also: the cluster refuses it
 
-// Limits malloc's arenas: reactors allocate little and free on other threads, and each arena retains memory.
-constexpr int kMallocArenas = 2;
 // malloc keeps blocks up to this size in an arena, and twice as many free bytes at its end. With less, it returns the
 // buffers of replicated batches to the kernel, which must clear new pages for the next ones.
 constexpr size_t kMallocBlockBytes = 4 << 20;
 
 void tune_malloc() {
-  mallopt(M_ARENA_MAX, kMallocArenas);
+  mallopt(M_ARENA_MAX, malloc_arenas_for(io::posix::usable_cpus(), io::posix::usable_memory_bytes()));
   // A freed block raises both thresholds (mallopt(3)). Setting them would keep larger batches from raising them
   // further.
   void* volatile block = std::malloc(kMallocBlockBytes);

@@ -57,8 +57,9 @@ inline constexpr ConfigKey kNetworkThreads{
     .dynamic = true,
     .doc =
         "Number of threads that serve client connections. Each thread handles its connections from the socket to the "
-        "log. 0 means one thread per CPU core. Apache Kafka's default is 3. A change at run time applies to new "
-        "connections, and cannot exceed the number in the broker's static configuration."};
+        "log. 0 means one thread for each CPU that the broker may use, which is its container's CPU limit rounded up "
+        "if it has one. Apache Kafka's default is 3. A change at run time applies to new connections, and cannot "
+        "exceed the number in the broker's static configuration."};
 
 inline constexpr ConfigKey kReplicaSelector{
     .name = "replica.selector.class",

@@ -320,6 +320,22 @@ tests:
       exp_annotations:
         summary: 'The disk of broker shop/orders-kafka-0 completes no writes'
 
+- name: a cluster grows towards its limit on partitions
+  interval: 1m
+  input_series:
+  - {series: 'millrace_partition_limit_usage_ratio{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0",limit="cluster"}', values: 0.7x19 0.9x20}
+  - {series: 'millrace_partition_limit_usage_ratio{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-1",limit="cluster"}', values: 0.7x19 0.9x20}
+  - {series: 'millrace_partition_limit_usage_ratio{namespace="shop",millrace_dev_cluster="orders",pod="orders-kafka-0",limit="broker"}', values: 0.5x40}
+  alert_rule_test:
+  - {alertname: MillracePartitionLimitNear, eval_time: 19m}
+  - alertname: MillracePartitionLimitNear
+    eval_time: 36m
+    exp_alerts:
+    - exp_labels: {severity: warning, namespace: shop, millrace_dev_cluster: orders, limit: cluster}
+      exp_annotations:
+        summary: 'Cluster shop/orders uses more than 80% of the cluster limit on partitions'
+        description: At the limit, new topics are refused. Delete unused topics, add brokers, or raise the limit.
+
 - name: a journal stops briefly, and then for good
   interval: 1m
   input_series:

@@ -72,6 +72,7 @@ struct MetricSources {
   raft::NodeStatus quorum;
   metadata::ImagePointer image;
   PartitionCounts partitions;
+  int64_t partitions_max = 1, broker_replicas_max = 1;
   metadata::BrokerLoad load;
   std::optional<std::vector<PartitionRow>> rows;  // set with millrace.metrics.strimzi.compatible
   std::vector<TopicRow> topics{};

@@ -48,6 +48,17 @@ int64_t leaderless(const metadata::ClusterImage& image) {
   return count;
 }
 
+void add_partition_limits(Page& page, const MetricSources& sources) {
+  size_t partitions = 0;
+  for (const auto& [name, topic] : sources.image->topics()) partitions += topic->partitions.size();
+  page.start("millrace_partition_limit_usage_ratio",
+             "Partitions of the cluster as a share of millrace.max.partitions, and replicas on this broker as a share "
+             "of millrace.max.broker.replicas. At 1, the controller refuses new partitions.",
+             MetricType::Gauge);
+  page.row(number(partitions) / number(sources.partitions_max), {{"limit", "cluster"}});
+  page.row(number(sources.partitions.replicas) / number(sources.broker_replicas_max), {{"limit", "broker"}});
+}
+
 void add_brokers(Page& page, const metadata::ClusterImage& image) {
   int64_t serving = 0, fenced = 0, stopping = 0;
   for (const auto& [id, broker] : image.brokers) {
@@ -123,6 +134,7 @@ void add_control(Page& page, const MetricSources& sources) {
   page.gauge("millrace_control_leaderless_partitions",
              "Partitions of the cluster that have no leader. Only the controller reports them; other brokers report 0.",
              sources.is_controller ? number(leaderless(*sources.image)) : 0);
+  add_partition_limits(page, sources);
   page.counter("millrace_control_heartbeats_total", "Heartbeats of this broker that the controller answered.",
                m.heartbeats);
   page.counter("millrace_control_failed_heartbeats_total", "Heartbeats of this broker that failed.",

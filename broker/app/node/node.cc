@@ -2,7 +2,6 @@
 
 #include <functional>
 #include <optional>
-#include <thread>
 
 #include "broker/app/logger.h"
 #include "broker/app/metrics/app_metrics.h"
@@ -16,6 +15,7 @@
 #include "broker/app/node/node_objects.h"
 #include "broker/app/node/node_schemas.h"
 #include "broker/app/node/peer_network.h"
+#include "broker/app/node/thread_counts.h"
 #include "broker/control/load_meter.h"
 #include "broker/io/posix/boot_id.h"
 #include "broker/io/posix/core_sharing.h"
@@ -27,6 +27,7 @@
 #include "broker/io/posix/posix_volume.h"
 #include "broker/io/posix/process_usage.h"
 #include "broker/io/posix/real_clock.h"
+#include "broker/metadata/config/partition_limits_config.h"
 #include "broker/metadata/state/recovery_report.h"
 #include "broker/mirror/host/mirrors.h"
 #include "broker/properties/process_config.h"
@@ -149,7 +150,7 @@ Status Node::State::open() {
 // Binds the listeners, but does not answer clients yet.
 Status Node::State::open_server() {
   const auto wanted = broker.server_config().reactors;
-  const size_t count = wanted > 0 ? static_cast<size_t>(wanted) : std::max(1U, std::thread::hardware_concurrency());
+  const size_t count = wanted > 0 ? static_cast<size_t>(wanted) : threads_for(io::posix::usable_cpus()).network;
   std::vector<io::EventLoop*> loops;
   for (size_t i = 0; i < count; ++i) {
     TRY_ASSIGN(auto loop, EpollEventLoop::start("reactor-" + std::to_string(i)));
@@ -229,6 +230,9 @@ std::string Node::State::metrics() const {
                         .partitions = {},
                         .load = reported_load(),
                         .version = kBuildVersion};
+  const metadata::BrokerConfigView& view = broker.config_view();
+  sources.partitions_max = effective_broker_int(*sources.image, metadata::kMaxPartitions, view);
+  sources.broker_replicas_max = effective_broker_int(*sources.image, metadata::kMaxBrokerReplicas, view);
   sources.clock_error_ms = broker.clock().error_ms();
   sources.telemetry = broker.clients.telemetry.get();
   sources.add_security = [this](Page& page) { security.add_metrics(page); };

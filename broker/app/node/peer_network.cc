@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "broker/app/node/await.h"
+#include "broker/app/node/thread_counts.h"
 #include "broker/io/posix/process_usage.h"
 #include "broker/properties/process_config.h"
 #include "broker/rpc/succession.h"
@@ -20,11 +21,10 @@ size_t message_bytes_max(const server::ServerConfig& config) {
   return std::min<size_t>(content + kMessageOverheadMax, INT32_MAX);
 }
 
-// Replication takes about three quarters of a broker's CPU time.
 size_t replication_threads(const ConfigValues& values) {
   static_assert(replication::kReplicationThreads.max == replication::kShardsMax);
   const auto wanted = static_cast<size_t>(config_int(values, replication::kReplicationThreads));
-  return wanted != 0 ? wanted : std::clamp<size_t>(static_cast<size_t>(io::posix::usable_cpus() * 3 / 4), 1, 8);
+  return wanted != 0 ? wanted : threads_for(io::posix::usable_cpus()).replication;
 }
 
 std::function<double()> utilization_of(const std::vector<std::unique_ptr<rpc::QueueEventLoop>>& loops, Clock& clock) {

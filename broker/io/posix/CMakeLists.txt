@@ -1,6 +1,7 @@
 broker_library(io/posix
   SRCS
     boot_id.cc
+    control_groups.cc
     core_sharing.cc
     epoll_connect.cc
     epoll_event_loop.cc
@@ -22,6 +23,7 @@ broker_library(io/posix
     real_clock.cc
     socket_address.cc
   TESTS
+    control_groups_test.cc
     core_sharing_test.cc
     epoll_network_test.cc
     input_stream_test.cc

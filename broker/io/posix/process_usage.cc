@@ -11,6 +11,8 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "broker/io/posix/control_groups.h"
+
 namespace millrace::io::posix {
 
 namespace {
@@ -26,25 +28,6 @@ double cpu_seconds_in(const rusage& usage) {
     return static_cast<double>(t.tv_sec) + static_cast<double>(t.tv_usec) * 1e-6;
   };
   return seconds(usage.ru_utime) + seconds(usage.ru_stime);
-}
-
-// The container may use `quota` microseconds of CPU time in each `period`.
-struct CpuLimit {
-  double quota = 0;
-  double period = 0;
-  const char* statistics = nullptr;  // the path
-};
-
-// Reads cgroup v2, then v1.
-std::optional<CpuLimit> cpu_limit() {
-  double quota = 0, period = 0;
-  if (std::ifstream("/sys/fs/cgroup/cpu.max") >> quota >> period && period > 0) {
-    return CpuLimit{quota, period, "/sys/fs/cgroup/cpu.stat"};
-  }
-  const bool is_there = (std::ifstream("/sys/fs/cgroup/cpu/cpu.cfs_quota_us") >> quota) &&
-                        (std::ifstream("/sys/fs/cgroup/cpu/cpu.cfs_period_us") >> period);
-  if (!is_there || quota <= 0 || period <= 0) return std::nullopt;
-  return CpuLimit{quota, period, "/sys/fs/cgroup/cpu/cpu.stat"};
 }
 
 }  // namespace
@@ -73,24 +56,12 @@ double usable_cpus() {
   const bool is_known = ::sched_getaffinity(0, sizeof set, &set) == 0;
   const double cpus = is_known ? std::max(1, CPU_COUNT(&set)) : std::max(1u, std::thread::hardware_concurrency());
   const std::optional<CpuLimit> limit = cpu_limit();
-  return limit ? std::min(cpus, limit->quota / limit->period) : cpus;
+  return limit ? std::min(cpus, limit->cpus()) : cpus;
 }
 
 uint64_t usable_memory_bytes() {
-  auto bytes = static_cast<uint64_t>(::sysconf(_SC_PHYS_PAGES)) * static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));
-  std::ifstream groups("/proc/self/cgroup");
-  // The lines are 0::PATH for cgroup v2, and NUMBER:memory:PATH for v1. A container sees only the end of the path.
-  for (std::string line; std::getline(groups, line);) {
-    const bool is_v2 = line.starts_with("0::");
-    if (!is_v2 && !line.contains(":memory:")) continue;
-    for (std::string path = line.substr(line.find(':', line.find(':') + 1) + 1);; path.resize(path.rfind('/'))) {
-      std::ifstream file(is_v2 ? "/sys/fs/cgroup" + path + "/memory.max"
-                               : "/sys/fs/cgroup/memory" + path + "/memory.limit_in_bytes");
-      if (uint64_t limit = 0; file >> limit) bytes = std::min(bytes, limit);
-      if (!path.contains('/')) break;
-    }
-  }
-  return bytes;
+  const auto bytes = static_cast<uint64_t>(::sysconf(_SC_PHYS_PAGES)) * static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));
+  return std::min(bytes, memory_limit_bytes().value_or(bytes));
 }
 
 double throttled_seconds() {

@@ -86,6 +86,13 @@ groups:
     annotations:
       summary: 'The disk of broker {{ $labels.namespace }}/{{ $labels.pod }} will be full within a day'
       description: Raise spec.storage.size, lower the topics' retention, or let spec.autoscaling add brokers.
+  - alert: MillracePartitionLimitNear
+    expr: max by (namespace, millrace_dev_cluster, limit) (millrace_partition_limit_usage_ratio) > 0.8
+    for: 15m
+    labels: {severity: warning}
+    annotations:
+      summary: 'Cluster {{ $labels.namespace }}/{{ $labels.millrace_dev_cluster }} uses more than 80% of the {{ $labels.limit }} limit on partitions'
+      description: At the limit, new topics are refused. Delete unused topics, add brokers, or raise the limit.
   - alert: MillraceDamagedRecords
     expr: millrace_damaged_partitions > 0
     for: 15m
