@@ -24,7 +24,11 @@ struct UserChange {
   std::vector<std::string> aliases{};  // see broker/metadata/image/users.h
   std::vector<acl::Acl> acls{};        // without principals
   std::map<std::string, double> quotas{};
+  std::string salted_password{};  // from salted_password_of(); "": it is computed for each request
 };
+
+// Takes milliseconds, so a caller that repeats a change should keep the result. "" if there is no password.
+std::string salted_password_of(const UserChange& change);
 
 struct OwnedUser {
   std::string name;

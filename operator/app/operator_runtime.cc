@@ -39,7 +39,7 @@ std::string OperatorRuntime::metrics() const {
   const controller::Cache& cache = engine_->cache();
   std::vector<kube::Object> of_connect = cache.list("KafkaConnect");
   std::ranges::copy(cache.list("KafkaConnector"), std::back_inserter(of_connect));
-  return metrics_text(engine_->metrics(), engine_->longest_pass(), cache.list("KafkaUser")) +
+  return metrics_text(engine_->metrics(), engine_->longest_pass(), cache.first_to_expire("KafkaUser")) +
          metrics_text(cache, clock_->wall_ms()) + connect_metrics_text(of_connect);
 }
 

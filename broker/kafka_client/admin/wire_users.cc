@@ -25,7 +25,7 @@ protocol::PutUserRequest request_for(const UserChange& change) {
     credential.iterations = kIterations;
     credential.salt = Bytes::copy_of(change.salt);
     credential.salted_password =
-        Bytes::copy_of(tls::salted_password(tls::Hash::sha512, change.password, change.salt, kIterations));
+        Bytes::copy_of(change.salted_password.empty() ? salted_password_of(change) : change.salted_password);
   }
   for (const acl::Acl& one : change.acls) {
     const acl::AclFields fields = one.fields();
@@ -53,6 +53,11 @@ protocol::PutUserRequest request_to_look_at(const std::string& name) {
 }
 
 }  // namespace
+
+std::string salted_password_of(const UserChange& change) {
+  if (change.password.empty()) return {};
+  return tls::salted_password(tls::Hash::sha512, change.password, change.salt, kIterations);
+}
 
 Result<UserAnswer> WireClient::put_user(const UserChange& change) {
   const bool looks = change.intent == UserChange::Intent::look;

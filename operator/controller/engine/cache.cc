@@ -3,6 +3,8 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "operator/kube/time.h"
+
 namespace millrace::controller {
 
 namespace {
@@ -21,9 +23,11 @@ void Cache::store(const kube::Object& object, Source source) {
   Entry entry{.target = target_of_(object),
               .uid = object.uid(),
               .version = object.resource_version(),
-              .is_ready = object.is_ready()};
-  if (key.kind == "KafkaTopic") {
+              .is_ready = object.is_ready(),
+              .expires_ms = kube::time_of(object.text_at({"status", "certificateExpires"}))};
+  if (key.kind == "KafkaTopic" || key.kind == "KafkaUser") {
     entry.text = object.json().dump();
+    entry.text.shrink_to_fit();
   } else {
     entry.object = object;
   }
@@ -119,6 +123,26 @@ std::vector<kube::ObjectKey> Cache::keys(const Target& target) const {
     found.push_back(at->second);
   }
   return found;
+}
+
+std::vector<std::string> Cache::name_spaces(const Target& target) const {
+  std::vector<std::string> found;
+  const MutexLock lock(mutex_);
+  for (auto at = by_target_.lower_bound({target, {}}); at != by_target_.end() && at->first == target;
+       at = by_target_.lower_bound({target, {target.kind, found.back() + '\0', ""}})) {
+    found.push_back(at->second.name_space);
+  }
+  return found;
+}
+
+std::vector<kube::Object> Cache::first_to_expire(const std::string& kind) const {
+  const Entry* first = nullptr;
+  const MutexLock lock(mutex_);
+  for (auto at = entries_.lower_bound({kind, "", ""}); at != entries_.end() && at->first.kind == kind; ++at) {
+    const Entry& entry = at->second;
+    if (entry.expires_ms && (first == nullptr || entry.expires_ms < first->expires_ms)) first = &entry;
+  }
+  return first == nullptr ? std::vector<kube::Object>() : std::vector{first->read()};
 }
 
 std::vector<kube::Object> Cache::get_all(const std::vector<kube::ObjectKey>& keys) const {

@@ -49,16 +49,21 @@ class Cache {
   // The resources with this target. An empty kind or name matches all.
   std::vector<kube::ObjectKey> keys(const Target& target) const;
   std::vector<kube::Object> list(const Target& target) const;
+  // The namespaces of the resources with exactly this target. Its time does not grow with their number in a namespace.
+  std::vector<std::string> name_spaces(const Target& target) const;
+  // The resource with the earliest status.certificateExpires, if any has one.
+  std::vector<kube::Object> first_to_expire(const std::string& kind) const;
 
  private:
   enum class Source : uint8_t { watch, request, list };
   struct Entry {
     std::optional<kube::Object> object;
-    std::string text;  // in place of `object` for KafkaTopics, because there are many and it takes less memory
+    std::string text;  // in place of `object` for KafkaTopics and KafkaUsers, which are many, to save memory
     Target target;
     std::string uid;
     std::string version;
     bool is_ready = false;
+    std::optional<Timestamp> expires_ms;
     uint64_t lists = 0;  // how many had begun when it was stored
 
     kube::Object read() const;

@@ -59,6 +59,21 @@ TEST_F(CacheTest, a_list_overrules_the_versions_from_before_a_restore_of_the_api
   EXPECT_EQ(cache_.get(topic.key())->resource_version(), topic.resource_version());
 }
 
+TEST_F(CacheTest, it_names_the_namespaces_of_a_target_and_the_certificate_that_expires_first) {
+  const auto put = [&](const std::string& name_space, const std::string& name, const char* expires) {
+    const kube::Json metadata{{"namespace", name_space}, {"name", name}, {"uid", name_space + "/" + name}};
+    cache_.put(kube::Object(
+        kube::Json{{"kind", "KafkaUser"}, {"metadata", metadata}, {"status", {{"certificateExpires", expires}}}}));
+  };
+  put("a", "anna", "");
+  EXPECT_TRUE(cache_.first_to_expire("KafkaUser").empty());
+  put("a-b", "anna", "2031-01-01T00:00:00Z");
+  put("b", "anna", "2030-01-01T00:00:00Z");
+  put("c", "bert", "2032-01-01T00:00:00Z");
+  EXPECT_EQ(cache_.name_spaces({{}, "KafkaUser", "anna"}), (std::vector<std::string>{"a", "a-b", "b"}));
+  EXPECT_EQ(cache_.first_to_expire("KafkaUser").at(0).name_space(), "b");
+}
+
 TEST_F(CacheTest, deletions_share_a_recent_list) {
   ASSERT_TRUE(refresh());
   const kube::Object topic = create("a");

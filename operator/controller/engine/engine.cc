@@ -21,15 +21,14 @@ constexpr std::chrono::seconds kCountsDelay{1};
 constexpr std::chrono::seconds kStatusDelay{5};  // after a change of the status only, mostly by the operator
 constexpr std::chrono::seconds kPassMax{120};    // a call ends after 10 s at most, and a pass makes few
 constexpr std::chrono::seconds kListKept{5};     // Deletions within this time share one list.
+constexpr int64_t kShortCutsPerSecond = 500;     // after a cluster's readiness has changed
 
 // The part of a cluster whose change needs a reconciliation of all resources that refer to it.
-std::string what_matters_to_dependents(const kube::Object* cluster) {
-  if (cluster == nullptr) return "";
-  std::string result =
-      cluster->uid() + " " + std::to_string(cluster->generation()) + (cluster->is_deleting() ? " x" : "");
-  result += cluster->annotation(desired::kPaused) + cluster->text_at({"status", "restore", "stage"});
-  if (cluster->has({"status", "listeners"})) result += cluster->json()["status"]["listeners"].dump();
-  return result + cluster->condition_text("Ready", "status");
+std::string what_matters_to_dependents(const kube::Object& cluster) {
+  std::string result = cluster.uid() + " " + std::to_string(cluster.generation()) + (cluster.is_deleting() ? " x" : "");
+  result += cluster.annotation(desired::kPaused) + cluster.text_at({"status", "restore", "stage"});
+  if (cluster.has({"status", "listeners"})) result += cluster.json()["status"]["listeners"].dump();
+  return result;
 }
 
 kube::Json conditions_of(const kube::Object* object) {
@@ -161,10 +160,19 @@ void Engine::on_change(const kube::Object* before, const kube::Object* after) {
 
 void Engine::on_cluster_change(const kube::Object* before, const kube::Object* after) {
   const kube::ObjectKey key = (after != nullptr ? after : before)->key();
-  const bool matters = what_matters_to_dependents(before) != what_matters_to_dependents(after);
+  const bool matters = before == nullptr || after == nullptr ||
+                       what_matters_to_dependents(*before) != what_matters_to_dependents(*after);
   if (matters || conditions_of(before) != conditions_of(after)) clusters_.forget(key);
-  if (!matters) return;
-  for (const kube::ObjectKey& dependent : cache_.keys(Target{key})) add_news(dependent);
+  if (!matters && before->condition_text("Ready", "status") == after->condition_text("Ready", "status")) return;
+  int64_t short_cuts = 0;
+  for (const kube::ObjectKey& dependent : cache_.keys(Target{key})) {
+    if (matters || !find_kind(dependent.kind)->has_short_cut) {
+      add_news(dependent);
+    } else {
+      // They leave room for resources that have changed, and for the brokers to recover.
+      add(dependent, std::chrono::seconds(short_cuts++ / kShortCutsPerSecond));
+    }
+  }
 }
 
 void Engine::add(const kube::ObjectKey& key, Duration delay) {

@@ -106,6 +106,9 @@ struct Kind {
   // If set, only one resource may manage the thing with this name. It is the one that has status.<manager_field>.
   std::function<std::string(const kube::Object&)> target_name{};
   std::string manager_field{};
+  // Whether a reconciliation without news compares the resource with the brokers. There may be thousands of such
+  // resources, so a change of their cluster's readiness is no news to them, and only makes them due.
+  bool has_short_cut = false;
 
   // ---- Kinds that own objects in Kubernetes.
   // The kind must look after them whatever happens to its cluster. So it also plans while the cluster is missing or

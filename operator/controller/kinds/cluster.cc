@@ -51,6 +51,7 @@ struct ClusterMemory {
 
   std::optional<Planned> running;  // whose steps the driver is carrying out
   std::optional<TimePoint> workers_awaited_since;
+  std::optional<size_t> keys_hash;
   std::string last_steps;
   int repeats = 0;
   LastLook secrets, users, console;
@@ -161,8 +162,10 @@ class ClusterPass {
       TRY(execute(releases, {.kube = kube_}, pass_.object));
       return without_secrets(*cluster, keys.error());
     }
+    const bool are_others =
+        keys->hash != 0 && std::exchange(memory_.keys_hash, keys->hash).value_or(keys->hash) != keys->hash;
     for (const char* const kind : {"KafkaUser", "KafkaConnect"}) {
-      if (!keys->have_changed) break;
+      if (!keys->have_changed && !are_others) break;
       for (const kube::ObjectKey& key : services_.cache.keys({pass_.object.key(), kind})) services_.enqueue(key, {});
     }
     objects.key_problems = keys->problems;

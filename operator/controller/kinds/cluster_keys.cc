@@ -133,6 +133,7 @@ Result<KeptKeys> write_keys(kube::Client& kube, KafkaClients& clients, const api
                  now_ms - authorities.stage_ms < Timestamp{1000} * cluster.certificates.overlap_seconds;
   TRY_ASSIGN(const SecretData keys, desired::broker_keys(cluster, authorities, facts, kept.problems));
   TRY_ASSIGN(kept.have_changed, keeper.write(desired::keys_secret_name(cluster.name), keys));
+  for (const auto& [name, value] : keys) kept.hash = kept.hash * 31 + std::hash<std::string>()(value);
   TRY_ASSIGN(tls::Material material, desired::material_of(keys));
   clients.set_keys(cluster.object.key(), std::move(material));
   keeper.hurry_kubelets(keys);

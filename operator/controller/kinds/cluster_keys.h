@@ -12,6 +12,7 @@ namespace millrace::controller {
 
 struct KeptKeys {
   bool have_changed = false;
+  size_t hash = 0;                    // shows a restore, or a write that only seemed to fail; 0: they were not read
   bool are_renewed = false;           // the authorities are between two stages
   std::vector<std::string> problems;  // of the Secrets that listeners name
   bool are_new = false;               // for a while after the authorities were made for old volumes or a backup

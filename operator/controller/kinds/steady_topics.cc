@@ -18,7 +18,7 @@ void SteadyTopics::forget(const kube::ObjectKey& topic) {
 }
 
 std::optional<std::chrono::milliseconds> SteadyTopics::rest(const kube::ObjectKey& topic, const Clock& clock,
-                                                            const Connect& connect) {
+                                                            const Connect& connect, const std::string& readiness) {
   kube::ObjectKey cluster;
   {
     const MutexLock lock(mutex_);
@@ -27,7 +27,8 @@ std::optional<std::chrono::milliseconds> SteadyTopics::rest(const kube::ObjectKe
     cluster = known->second.cluster;
     const auto [asked, is_first] = asked_.try_emplace(cluster);
     if (asked->second.is_under_way) return kAnswerTime;
-    if (!is_first && clock.now() - asked->second.ended < kAnswerKept) return plan::kResync;
+    if (!is_first && asked->second.readiness == readiness && clock.now() - asked->second.ended < kAnswerKept)
+      return plan::kResync;
     asked->second.is_under_way = true;
   }
   const Status answered = ask_about_all(cluster, connect);
@@ -37,7 +38,7 @@ std::optional<std::chrono::milliseconds> SteadyTopics::rest(const kube::ObjectKe
   std::erase_if(asked_, [&](const auto& each) {
     return !each.second.is_under_way && clock.now() - each.second.ended >= kAnswerKept;
   });
-  asked_.insert_or_assign(cluster, Asked{.is_under_way = false, .ended = clock.now()});
+  asked_.insert_or_assign(cluster, Asked{.is_under_way = false, .ended = clock.now(), .readiness = readiness});
   return topics_.contains(topic) ? std::optional<std::chrono::milliseconds>(plan::kResync) : std::nullopt;
 }
 

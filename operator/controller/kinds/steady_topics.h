@@ -30,9 +30,10 @@ class SteadyTopics {
   // Records that a reconciliation has found the topic unchanged.
   void note(const api::KafkaTopic& topic, const plan::TopicFacts& seen);
   void forget(const kube::ObjectKey& topic);
-  // The time until an unchanged topic is due; nothing if it must be reconciled now.
+  // The time until an unchanged topic is due; nothing if it must be reconciled now. An answer of the brokers counts
+  // only while `readiness`, which describes the state of their cluster, stays the same.
   std::optional<std::chrono::milliseconds> rest(const kube::ObjectKey& topic, const Clock& clock,
-                                                const Connect& connect);
+                                                const Connect& connect, const std::string& readiness);
 
  private:
   struct Steady {
@@ -45,6 +46,7 @@ class SteadyTopics {
   struct Asked {
     bool is_under_way = false;
     TimePoint ended;
+    std::string readiness;
   };
 
   Status ask_about_all(const kube::ObjectKey& cluster, const Connect& connect);

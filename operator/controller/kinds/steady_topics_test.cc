@@ -25,10 +25,13 @@ class SteadyTopicsTest : public testing::Test {
     steady_.note(*topic, topic_facts(*kafka_.topic(name), kafka_.config(name)));
   }
   bool is_left_alone(const std::string& name) {
-    return steady_.rest({"KafkaTopic", "default", name}, clock_, [this]() -> Result<admin::Client*> {
-      ++questions_;
-      return client_.get();
-    }) == plan::kResync;
+    return steady_.rest(
+               {"KafkaTopic", "default", name}, clock_,
+               [this]() -> Result<admin::Client*> {
+                 ++questions_;
+                 return client_.get();
+               },
+               readiness_) == plan::kResync;
   }
 
   io::sim::SimClock clock_;
@@ -36,6 +39,7 @@ class SteadyTopicsTest : public testing::Test {
   const std::unique_ptr<admin::Client> client_ = kafka_.connector()->connect("h:1").value();
   SteadyTopics steady_;
   int questions_ = 0;
+  std::string readiness_ = "True";
 };
 
 TEST_F(SteadyTopicsTest, one_question_answers_for_all_of_a_cluster_for_a_while) {
@@ -43,6 +47,15 @@ TEST_F(SteadyTopicsTest, one_question_answers_for_all_of_a_cluster_for_a_while) 
   EXPECT_EQ(questions_, 1);
   clock_.advance(SteadyTopics::kAnswerKept);
   EXPECT_TRUE(is_left_alone("b"));
+  EXPECT_EQ(questions_, 2);
+}
+
+TEST_F(SteadyTopicsTest, an_answer_from_before_a_change_of_readiness_does_not_count) {
+  EXPECT_TRUE(is_left_alone("a"));
+  kafka_.remove_topic("b");
+  readiness_ = "False";
+  EXPECT_FALSE(is_left_alone("b"));
+  EXPECT_TRUE(is_left_alone("c"));
   EXPECT_EQ(questions_, 2);
 }
 

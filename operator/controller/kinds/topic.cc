@@ -81,8 +81,12 @@ Result<plan::TopicObserved> observe_topic(Pass& pass, const api::KafkaTopic& top
 Result<plan::Plan> observe_and_plan_topic(Pass& pass, SteadyTopics& steady) {
   const kube::ObjectKey key = pass.object.key();
   const bool is_unchanged = !pass.has_news && pass.object.resource_version() == pass.memory<std::string>();
-  if (is_unchanged && !pass.refusal) {
-    if (const auto rest = steady.rest(key, pass.services.clock, [&] { return pass.connect(); }))
+  if (is_unchanged && !pass.refusal && pass.cluster->spec) {
+    const kube::Object& cluster = pass.cluster->spec->object;
+    const std::string readiness =
+        cluster.condition_text(plan::kReady, "status") + cluster.condition_text(plan::kReady, "lastTransitionTime");
+    if (const auto rest = steady.rest(
+            key, pass.services.clock, [&] { return pass.connect(); }, readiness))
       return plan::Plan{.check_again = *rest};
   }
   steady.forget(key);
@@ -121,6 +125,7 @@ Kind topic_kind() {
               },
           .target_name = api::name_in_kafka,
           .manager_field = "topicId",
+          .has_short_cut = true,
           .on_deleted =
               [steady](const Services&, const kube::ObjectKey& key) {
                 steady->forget(key);

@@ -3,13 +3,17 @@
 // - The password in the Secret always works, and an interruption never makes a second new one.
 // - A user that the cluster does not admit loses its access. So does one with refused ACLs that cannot be updated.
 // - A Secret of another owner is never changed.
+// - The brokers get an unchanged user again every two minutes, however long it waits for a look at its Secret.
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
 
+#include "broker/base/strings.h"
 #include "broker/tls/crypto.h"
 #include "operator/controller/execute/secrets.h"
 #include "operator/controller/kinds/kinds.h"
+#include "operator/controller/kinds/recent_secrets.h"
+#include "operator/controller/kinds/user_turns.h"
 #include "operator/desired/keys.h"
 #include "operator/desired/names.h"
 #include "operator/kube/time.h"
@@ -26,13 +30,33 @@ using plan::Plan;
 using Intent = admin::UserChange::Intent;
 
 constexpr std::chrono::milliseconds kCheckUser{2'000};
-constexpr std::chrono::milliseconds kSteadyUser{120'000};  // Changes of the KafkaUser and of the cluster's keys end it.
+constexpr std::chrono::milliseconds kSteadyUser = UserTurns::kPeriod;  // Changes of the user or the cluster end it.
 constexpr const char* kUserFinalizer = "millrace.dev/user";
 constexpr size_t kPasswordLength = 32;
 // A new password waits here until the brokers know it. Otherwise a crash would make yet another one, and the password
 // of the applications would no longer be the previous one.
 constexpr const char* kNextPassword = "next-password";
 constexpr const char* kRemoveUser = "remove the user";
+constexpr const char* kNoAuthorizer = "the ACLs have no effect until the cluster has spec.authorization";
+
+// What the last whole reconciliation has found.
+struct UserMemory {
+  std::optional<TimePoint> steady_until;  // its next turn
+  admin::UserChange change;
+  std::optional<size_t> neighbors;  // their hash, if they matter
+  bool is_routine = false;          // The current one is only due to that turn.
+};
+
+// What all users share.
+struct Users {
+  UserTurns turns;
+  RecentSecrets secrets;
+
+  Result<SecretData> read_of_cluster(Pass& pass, const std::string& name) {
+    return secrets.read(pass.services.kube, pass.cluster->key.name_space, name, pass.now,
+                        !pass.memory<UserMemory>().is_routine);
+  }
+};
 
 struct UserObserved {
   api::KafkaUser user;  // without the refused ACLs
@@ -48,6 +72,7 @@ struct UserObserved {
   bool is_first = false;            // The brokers do not have the user yet.
   bool had_credentials = false;     // although there is no Secret
   std::string former_owner{};       // has lost the user
+  admin::UserChange change{};
 };
 
 desired::UserSecretMarks marks_of(const std::optional<kube::Object>& secret) {
@@ -98,7 +123,7 @@ bool is_about_subject(const Error& refusal, const desired::UserCertificate& cert
                              });
 }
 
-Status find_credentials(Pass& pass, const SecretData& present, UserObserved& observed) {
+Status find_credentials(Pass& pass, Users& users, const SecretData& present, UserObserved& observed) {
   const api::KafkaUser& user = observed.user;
   const api::KafkaCluster& cluster = *pass.cluster->spec;
   std::string& password = observed.credentials.password;
@@ -118,8 +143,7 @@ Status find_credentials(Pass& pass, const SecretData& present, UserObserved& obs
 
   const api::UserAuthentication* const login = api::find_type(user.authentication, api::kByCertificate);
   if (login == nullptr || !login->subject.empty()) return ok();
-  TRY_ASSIGN(const SecretData own,
-             read_secret(pass.services.kube, cluster.name_space, desired::authorities_secret_name(cluster.name)));
+  TRY_ASSIGN(const SecretData own, users.read_of_cluster(pass, desired::authorities_secret_name(cluster.name)));
   const auto certify = [&](const SecretData& from, bool rotates) {
     return desired::user_certificate(
         from, desired::Authorities::from(own).of_clients,
@@ -127,6 +151,9 @@ Status find_credentials(Pass& pass, const SecretData& present, UserObserved& obs
   };
   desired::UserCertificate& certificate = observed.credentials.certificate;
   TRY_ASSIGN(certificate, certify(present, observed.rotates));
+  // A CA that was read a while ago must not replace a certificate, which may have been restored together with its CA.
+  if (certificate.chain != present.get("user.crt") && std::exchange(pass.memory<UserMemory>().is_routine, false))
+    return find_credentials(pass, users, present, observed);
   // The subject of a restored certificate may belong to another user. That must not keep the rest from changing.
   observed.is_subject_refused = certificate.is_inherited && std::ranges::any_of(pass.tried, [&](const auto& step) {
                                   return !step.second && is_about_subject(step.second.error(), certificate);
@@ -138,7 +165,7 @@ Status find_credentials(Pass& pass, const SecretData& present, UserObserved& obs
   return ok();
 }
 
-Status observe_login(Pass& pass, bool is_foreign, UserObserved& observed) {
+Status observe_login(Pass& pass, Users& users, bool is_foreign, UserObserved& observed) {
   const api::KafkaUser& user = observed.user;
   const api::KafkaCluster& cluster = *pass.cluster->spec;
   // A user that precedes the restore could take the name from another namespace, and would not own its restored ACLs.
@@ -150,8 +177,7 @@ Status observe_login(Pass& pass, bool is_foreign, UserObserved& observed) {
     observed.obstacle = plan::stalled("NameTaken", "Secret " + user.secret_name + " has another owner");
   } else if (const api::ListenerSpec* const listener = desired::entrance_of(user, cluster).listener;
              listener != nullptr && listener->tls) {
-    TRY_ASSIGN(const SecretData keys,
-               read_secret(pass.services.kube, cluster.name_space, desired::keys_secret_name(cluster.name)));
+    TRY_ASSIGN(const SecretData keys, users.read_of_cluster(pass, desired::keys_secret_name(cluster.name)));
     observed.authority = keys.get(desired::issuer_of(*listener));
     if (!observed.secret && !keys.contains(desired::keystore_of(*listener)))
       observed.obstacle = plan::waiting("WaitingForListener", "listener " + listener->name + " has no certificate yet");
@@ -160,7 +186,7 @@ Status observe_login(Pass& pass, bool is_foreign, UserObserved& observed) {
 
   const std::string rotation = user.object.annotation(desired::kRotate);
   observed.rotates = !rotation.empty() && rotation != marks_of(observed.secret).rotation;
-  TRY(find_credentials(pass, observed.secret ? desired::data_of(*observed.secret) : SecretData(), observed));
+  TRY(find_credentials(pass, users, observed.secret ? desired::data_of(*observed.secret) : SecretData(), observed));
   // A user that is ready without a Secret is getting its first credentials.
   observed.had_credentials = was_secret_deleted(observed);
   if (!observed.secret && !generated_credential(observed).empty() && !observed.had_credentials &&
@@ -175,10 +201,28 @@ Status observe_login(Pass& pass, bool is_foreign, UserObserved& observed) {
     TRY_ASSIGN(const bool is_free, may_succeed(pass, user, result.error().context));
     if (is_free) observed.former_owner = result.error().context;
   }
+  admin::UserChange& last = pass.memory<UserMemory>().change;
+  admin::UserChange& change = observed.change = plan::wanted_user(user, observed.credentials);
+  change.salted_password = change.password == last.password ? last.salted_password : admin::salted_password_of(change);
+  last = change;
   return ok();
 }
 
-Result<UserObserved> observe_user(Pass& pass, const api::KafkaUser& user) {
+// With the prefix "{namespace}.", the groups of the sinks of namespace shop belong to connect-shop if that exists.
+std::vector<std::string> neighbors_of(const Pass& pass) {
+  const api::KafkaCluster& cluster = *pass.cluster->spec;
+  std::vector<std::string> neighbors = pass.services.cache.name_spaces({pass.cluster->key, "KafkaUser"});
+  std::erase_if(neighbors, [&](const std::string& one) {
+    return one == cluster.name_space || !api::admits(cluster.user_namespaces, one);
+  });
+  return neighbors;
+}
+
+size_t neighbors_hash(const std::vector<std::string>& neighbors) {
+  return std::hash<std::string>()(join(neighbors, " "));
+}
+
+Result<UserObserved> observe_user(Pass& pass, Users& users, const api::KafkaUser& user) {
   UserObserved observed{.user = user};
   const bool ends = user.is_deleting || pass.refusal;
   Result<std::optional<kube::Object>> secret = find_secret(pass.services.kube, user.name_space, user.secret_name);
@@ -191,18 +235,15 @@ Result<UserObserved> observe_user(Pass& pass, const api::KafkaUser& user) {
   TRY(pass.connect(/*during_restore=*/true));
   if (ends) return observed;
 
-  // With the prefix "{namespace}.", the groups of the sinks of namespace shop belong to connect-shop if that exists.
   const api::KafkaCluster& cluster = *pass.cluster->spec;
   std::vector<std::string> neighbors;
-  for (const kube::ObjectKey& one : plan::has_connect_acls(cluster, user)
-                                        ? pass.services.cache.keys({user.cluster, "KafkaUser"})
-                                        : std::vector<kube::ObjectKey>()) {
-    if (one.name_space != cluster.name_space && api::admits(cluster.user_namespaces, one.name_space))
-      neighbors.push_back(one.name_space);
+  if (plan::has_connect_acls(cluster, user)) {
+    neighbors = neighbors_of(pass);
+    pass.memory<UserMemory>().neighbors = neighbors_hash(neighbors);
   }
   observed.refused_acls = plan::remove_refused_acls(cluster, observed.user, neighbors);
 
-  const Status found = secret ? observe_login(pass, is_foreign, observed) : secret.error();
+  const Status found = secret ? observe_login(pass, users, is_foreign, observed) : secret.error();
   if (!found && admin::is_unreachable(found.error().code)) return found.error();
   if (!found) observed.obstacle = plan::stalled("Refused", found.error().context);
   return observed;
@@ -219,7 +260,7 @@ plan::Call put_user(std::string what, admin::UserChange change) {
             if (!answer->rival.empty()) return Error{Errc::already_exists, answer->rival};
             plan::Condition& ready = clients.plan->conditions.front();
             if (ready.status == plan::ConditionStatus::yes && !answer->has_authorizer && !change.acls.empty())
-              ready.message = "the ACLs have no effect until the cluster has spec.authorization";
+              ready.message = kNoAuthorizer;
             return ok();
           }};
 }
@@ -379,7 +420,7 @@ Result<Plan> plan_user(const Context& context, const api::KafkaUser& given, cons
     plan.steps = {store_secret("store the next password",
                                desired::user_secret(user, present, marks_of(observed.secret)), stored)};
   }
-  admin::UserChange change = plan::wanted_user(user, observed.credentials);
+  admin::UserChange change = observed.change;
   change.former_owner = observed.former_owner;
   plan.steps.emplace_back(put_user(put, std::move(change)));
   const bool has_secret = observed.secret || !user.authentication.empty();
@@ -388,7 +429,8 @@ Result<Plan> plan_user(const Context& context, const api::KafkaUser& given, cons
   if (observed.credentials.certificate.is_inherited && !user.object.has({"status", "certificateExpires"})) {
     plan.notes.push_back({true, "CertificateInherited",
                           "the certificate of an earlier KafkaUser in Secret " + user.secret_name +
-                              " still logs in as this user. To revoke it, delete that Secret"});
+                              " still logs in as this user. To revoke it, delete that Secret, and then change any "
+                              "annotation of the KafkaUser"});
   }
   if (observed.rotates && !present.empty()) {
     plan.notes.push_back({false, "CredentialsRotated",
@@ -403,13 +445,51 @@ Result<Plan> plan_user(const Context& context, const api::KafkaUser& given, cons
   return with_user_status(std::move(plan), context, user, has_secret ? std::optional(wanted) : std::nullopt);
 }
 
+// Undoes what others have changed in the cluster, without a request to the API server. Returns false if the user needs
+// a whole reconciliation.
+Result<bool> repeat_change(Pass& pass, const UserMemory& memory) {
+  if (!pass.object.is_ready()) return false;
+  if (pass.cluster->is_paused()) return true;
+  // The change is missing if the cluster was paused at the last reconciliation.
+  if (memory.change.name.empty()) return false;
+  if (memory.neighbors && memory.neighbors != neighbors_hash(neighbors_of(pass))) return false;
+  TRY_ASSIGN(admin::Client* const kafka, pass.connect(/*during_restore=*/true));
+  const Result<admin::UserAnswer> answer = kafka->put_user(memory.change);
+  if (!answer && admin::is_unreachable(answer.error().code)) return answer.error();
+  const bool is_told = pass.object.condition_text(plan::kReady, "message") == kNoAuthorizer;
+  return answer && answer->rival.empty() && is_told == (!answer->has_authorizer && !memory.change.acls.empty());
+}
+
+Result<Plan> observe_and_plan_user(Pass& pass, Users& users) {
+  auto& memory = pass.memory<UserMemory>();
+  const auto rest_until = [&](TimePoint turn) {
+    memory.steady_until = turn;
+    return std::min(kSteadyUser, std::chrono::ceil<std::chrono::milliseconds>(turn - pass.now));
+  };
+  const std::optional<TimePoint> turn = std::exchange(memory.steady_until, std::nullopt);
+  memory.is_routine = turn && !pass.has_news && pass.tried.empty() && !pass.refusal && pass.cluster->spec;
+  if (memory.is_routine && pass.now < *turn) {
+    TRY_ASSIGN(const bool is_steady, repeat_change(pass, memory));
+    if (is_steady) return Plan{.check_again = rest_until(*turn)};
+  }
+  memory.neighbors.reset();
+  const Result<api::KafkaUser> user = api::KafkaUser::from(pass.object);
+  if (!user) return invalid_spec(user.error());
+  TRY_ASSIGN(const UserObserved observed, observe_user(pass, users, *user));
+  TRY_ASSIGN(Plan plan, plan_user(pass, *user, observed));
+  // A failed step leads to another plan, or to news.
+  if (plan.check_again == kSteadyUser) plan.check_again = rest_until(users.turns.next(pass.object.key(), pass.now));
+  return plan;
+}
+
 }  // namespace
 
 Kind user_kind() {
+  const auto users = std::make_shared<Users>();
   return {.name = "KafkaUser",
           .noun = "user",
           .finalizer = kUserFinalizer,
-          .plan = observe_and_plan(observe_user, plan_user),
+          .plan = [users](Pass& pass) { return observe_and_plan_user(pass, *users); },
           .parent_of = api::cluster_of,
           .refusal =
               [](const api::KafkaCluster& cluster, const kube::Object& object) {
@@ -418,7 +498,13 @@ Kind user_kind() {
                 return why.empty() ? std::nullopt : std::optional(plan::stalled("NotAllowed", why));
               },
           .unreachable_reason = "KafkaUnreachable",
-          .has_objects = true};
+          .has_short_cut = true,
+          .has_objects = true,
+          .on_deleted =
+              [users](const Services&, const kube::ObjectKey& key) {
+                users->turns.forget(key);
+                return ok();
+              }};
 }
 
 }  // namespace millrace::controller

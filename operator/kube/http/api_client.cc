@@ -190,13 +190,21 @@ Result<std::unique_ptr<kube::Watch>> ApiClient::watch(const kube::WatchScope& sc
                                                       std::function<void(const kube::WatchEvent&)> handler) {
   TRY_ASSIGN(const kube::Kind* const known, kind_of(scope.kind));
   const std::string query = "labelSelector=" + percent_encoded(scope.label);  // the name alone selects every value
-  TRY_ASSIGN(Listed listed, list_all(*known, scope.name_space, query));
+  const std::string target = path_of(*known, scope.name_space, "") + "?" + query;
+  std::vector<std::string> objects;
+  const auto list_by = [&](int page_objects) {
+    objects.clear();
+    return list_pages(*known, target, page_objects, [&](const Object& one) { objects.push_back(one.json().dump()); });
+  };
+  Result<Listed> listed = list_by(kPageObjects);
+  if (!listed && listed.error().code == Errc::offset_out_of_range) listed = list_by(0);  // as in list_all()
+  TRY(listed);
   return std::unique_ptr<kube::Watch>(
       std::make_unique<ApiWatch>(http_, metrics_,
                                  ApiWatch::Begin{.kind = known,
-                                                 .target = path_of(*known, scope.name_space, "") + "?" + query,
-                                                 .objects = std::move(listed.objects),
-                                                 .resource_version = std::move(listed.resource_version)},
+                                                 .target = target,
+                                                 .objects = std::move(objects),
+                                                 .resource_version = std::move(listed->resource_version)},
                                  std::move(handler)));
 }
 

@@ -40,7 +40,9 @@ ApiWatch::~ApiWatch() {
 }
 
 void ApiWatch::run() {
-  for (const Object& object : std::exchange(begin_.objects, {})) handler_({Change::added, object});
+  for (std::string& text : std::exchange(begin_.objects, {})) {
+    handler_({Change::added, Object(Json::parse(std::exchange(text, {})))});
+  }
   for (;;) {
     {
       const MutexLock lock(mutex_);

@@ -29,9 +29,9 @@ class ApiWatch final : public kube::Watch {
 
   struct Begin {
     const kube::Kind* kind = nullptr;
-    std::string target;                 // path and query of the list
-    std::vector<kube::Object> objects;  // reported as added
-    std::string resource_version;       // resource version of `objects`
+    std::string target;                // path and query of the list
+    std::vector<std::string> objects;  // reported as added; as JSON text, which takes a fraction of the memory
+    std::string resource_version;      // resource version of `objects`
   };
   // `http` and `metrics` must outlive this object.
   ApiWatch(Http& http, ApiMetrics& metrics, Begin begin, std::function<void(const kube::WatchEvent&)> handler);
