@@ -8,6 +8,7 @@ from tests.support import harness
 from tests.support.admin_wire import Admin, new_topics
 from tests.support.batches import batch
 from tests.support.messages import Connection, partitions_in
+from tests.support.secure import Keys, add_listeners
 
 BATCHES, RECORDS_OF_A_BATCH, RECORD_BYTES = 200, 50, 1000
 FIRST_TIME = 1_900_000_000_000
@@ -18,6 +19,10 @@ def evict(broker):
         with path.open("rb") as file:
             os.fsync(file.fileno())
             os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
+def has_disk(broker):
+    return harness.run("stat", "-f", "-c", "%T", broker.directory).stdout.strip() != b"tmpfs"
 
 
 def disk_read_bytes(broker):
@@ -51,7 +56,7 @@ class ColdReadsTest(unittest.TestCase):
         evict(leader)
         before = disk_read_bytes(leader)
         self.assertEqual(offsets("beginning"), list(range(count)))
-        if harness.run("stat", "-f", "-c", "%T", leader.directory).stdout.strip() != b"tmpfs":
+        if has_disk(leader):
             self.assertGreater(disk_read_bytes(leader) - before, count * RECORD_BYTES * 0.9)
         evict(leader)
         self.assertEqual(offsets(f"s@{FIRST_TIME + 1}"), [count - 1])
@@ -60,6 +65,26 @@ class ColdReadsTest(unittest.TestCase):
             admin.reassign("old", {0: [1 - first]})
             harness.until(lambda: partitions_in(wire.metadata("old"))[0].leader == 1 - first, cluster.logs)
         self.assertEqual(offsets("beginning"), list(range(count)))
+
+    def test_a_consumer_with_tls_gets_the_same_records_from_the_disk(self):
+        harness.need("kcat", "kcat")
+        authority = Keys("/CN=authority")
+        keys = {"ssl_keystore_location": Keys("/CN=broker", authority).store, "ssl_keystore_type": "PEM"}
+        values = [os.urandom(RECORD_BYTES // 2).hex().encode() + b"\n" for _ in range(BATCHES * RECORDS_OF_A_BATCH)]
+        for uses_kernel in ("false", "true"):  # On a kernel without the module tls, the broker encrypts in both cases.
+            with self.subTest(uses_kernel=uses_kernel):
+                broker = add_listeners(harness.Broker(**keys, log_segment_bytes=4 << 20, millrace_ssl_kernel_enable=uses_kernel), SSL="SSL")
+                self.addCleanup(broker.remove)
+                broker.start()
+                kcat = ("kcat", "-b", broker.at["SSL"], "-Xsecurity.protocol=SSL", f"-Xssl.ca.location={authority.certificate}", "-t", "old")
+                harness.run(*kcat, "-P", "-Xenable.idempotence=true", f"-Xbatch.num.messages={RECORDS_OF_A_BATCH}", input=b"".join(values))
+                for first in (0, len(values) // 2 + 1):
+                    evict(broker)
+                    before = disk_read_bytes(broker)
+                    read = harness.run(*kcat, "-C", "-e", "-o", first, "-Xcheck.crcs=true").stdout
+                    self.assertTrue(read == b"".join(values[first:]), f"{len(read)} bytes from offset {first} differ")
+                    if has_disk(broker):
+                        self.assertGreater(disk_read_bytes(broker) - before, len(read) * 0.9)
 
 
 if __name__ == "__main__":
