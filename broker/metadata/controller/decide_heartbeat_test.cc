@@ -105,6 +105,7 @@ TEST_F(HeartbeatTest, what_is_left_of_a_broker_that_is_gone_moves_with_the_ticks
   }
   ASSERT_EQ(cluster.state.index.counts(BrokerId{0}).replicas, 12'000);
   EXPECT_TRUE(cluster(BrokerGone{.id = BrokerId{0}, .epoch = cluster.epoch(0)}));
+  for (int step = 2; step < 12; ++step) EXPECT_TRUE(cluster(Tick{}).more);
   EXPECT_FALSE(fenced(0));
   EXPECT_EQ(cluster(Tick{}).fenced, brokers({0}));
 }
@@ -221,14 +222,14 @@ TEST_F(HeartbeatTest, fencing_goes_on_over_ticks_and_no_fenced_broker_ever_leads
   cluster.pass(milliseconds{2100});
   cluster.beat(1);
   cluster.beat(2);
-  const TickReply first = cluster(Tick{});
-  EXPECT_TRUE(first.more);
-  EXPECT_TRUE(first.fenced.empty());
-  EXPECT_EQ(first.partitions_changed, kPartitionsPerCommandMax);
-  EXPECT_FALSE(fenced(0)) << "it still leads some";
-  const TickReply second = cluster(Tick{});
-  EXPECT_EQ(second.fenced, brokers({0}));
-  EXPECT_EQ(second.partitions_changed, held - kPartitionsPerCommandMax);
+  constexpr int kStep = 1'000;
+  for (int left = held; left > 0; left -= kStep) {
+    EXPECT_FALSE(fenced(0)) << "it still has " << left;
+    const TickReply reply = cluster(Tick{});
+    EXPECT_TRUE(reply.more);
+    EXPECT_EQ(reply.partitions_changed, kStep);
+    EXPECT_EQ(reply.fenced, left == kStep ? brokers({0}) : brokers({}));
+  }
   EXPECT_EQ(cluster.state.index.counts(BrokerId{0}).leaders, 0);
 }
 
