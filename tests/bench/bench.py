@@ -14,10 +14,18 @@ The parts start, memory, latency, throughput, image, cluster, partitions, upkeep
 parts transactions, overhead, joining and tls also start Apache Kafka and measure both. A reaction that takes longer than
 its limit fails the run. The part scaling runs only if --only names it; it takes half an hour on Kubernetes.
 
-Four more parts run only if --only names them. replays measures other clients while a limited disk is busy, beside Apache
-Kafka; it needs root and cgroup v1, and its rows are slow reads, small cache and slow writes. failover times the steps after kill -9 or a hang of a leader. threads
-shows how CPU time is spread over a broker's threads, in a single round. uring compares epoll with io_uring in a minimal
-server.
+These parts also run only if --only names them. Those with * measure Apache Kafka too.
+  replays *       other clients while a limited disk is busy. It needs root and cgroup v1. Rows: slow reads, small cache, slow writes
+  flushes *       flushed writes on one connection at fixed rates, beside a plain file
+  large           three brokers with up to 100,000 partitions. Rows: 30,000, 100,000, backup, librdkafka
+  brokers         10 and 30 brokers on the local backend
+  reconnects *    as many TLS connections as the limit of open files allows, which all reconnect at once
+  producers *     a million short-lived idempotent producers
+  coordinators *  up to 10,000 groups whose coordinator is killed
+  resources       10,000 KafkaTopics and 10,000 KafkaUsers. It needs Kubernetes and the image
+  failover        the steps after kill -9 or a hang of a leader
+  threads         how CPU time is spread over a broker's threads, in a single round
+  uring           epoll against io_uring in a minimal server
 
 --bootstrap measures throughput and latency of another broker, for example Apache Kafka, with the same programs.
 
@@ -62,8 +70,9 @@ import subprocess
 import sys
 import time
 
-from tests.bench import (beside_kafka, clusters, costs, curves, delays, encrypted, failover, image, mirrors, partitions, queues, reactions,
-                         replays, scaling, threads, upkeep, uring, versus)
+from tests.bench import (beside_kafka, brokers, clusters, coordinators, costs, curves, delays, encrypted, failover, flushes, image,
+                         large_cluster, mirrors, partitions, queues, reactions, reconnects, replays, resources, scaling, short_producers,
+                         threads, upkeep, uring, versus)
 from tests.containers import engine
 from tests.support import harness
 from tests.bench.programs import cpu_seconds, load, resident_mib
@@ -303,10 +312,11 @@ def main():
     failed_over = failover.measured(arguments.only.split(","), arguments.rounds)
     spread = threads.measured(arguments.only.split(","), arguments.threads, arguments.work)
     floors = uring.measured(arguments.only.split(","), arguments.rounds)
-    replayed = replays.measured(arguments.only.split(","), arguments.rounds, arguments.work)
+    at_limits = [part.measured(arguments.only.split(","), arguments.rounds, arguments.work)
+                 for part in (replays, flushes, large_cluster, brokers, reconnects, short_producers, coordinators, resources)]
     figures = {}
     for rows in itertools.chain(scaled, measured(arguments), measured_image(arguments), measured_clusters(arguments), many, disturbed, reacted, compared, with_tls,
-                                failed_over, spread, floors, replayed):
+                                failed_over, spread, floors, *at_limits):
         for name, value in rows.items():
             figures.setdefault(name, []).append(value)
     width = max(map(len, figures), default=0)
