@@ -46,6 +46,7 @@ constexpr std::string_view kReversibleProperties =
     "max.connections.per.ip.overrides max.decompressed.message.bytes max.incremental.fetch.session.cache.slots "
     "millrace.balancing. millrace.controlled.shutdown. millrace.disk.reserve.bytes millrace.disk.timeout.ms "
     "millrace.group.consumer.rebalance.heartbeat.interval.ms millrace.journal.bytes millrace.log.open.files.max "
+    "millrace.max.broker.replicas millrace.max.partitions "
     "millrace.metrics. millrace.rack. millrace.replication.catch.up.min.bytes.per.second millrace.replication.threads "
     "millrace.schemas.max.bytes millrace.share.waiting.max.bytes millrace.telemetry.series.max "
     "millrace.tiering.cache.bytes millrace.tiering.interval.ms millrace.tiering.segment. "
