@@ -42,10 +42,11 @@ class SteadyUsersTest : public ReconcilerTest {
   ~SteadyUsersTest() override { engine_.reset(); }
 
   void add_user(const std::string& name_space, const std::string& name, const std::string& acls = "[]") {
-    apply("apiVersion: millrace.dev/v1alpha1\nkind: KafkaUser\nmetadata: {name: " + name +
-          ", namespace: " + name_space +
-          "}\nspec: {clusterRef: {name: orders, namespace: default}, authentication: [{type: scram-sha-512}], acls: " +
-          acls + "}\n");
+    Json user = Json::parse(R"({"apiVersion": "millrace.dev/v1alpha1", "kind": "KafkaUser", "spec": {
+        "clusterRef": {"name": "orders", "namespace": "default"}, "authentication": [{"type": "scram-sha-512"}]}})");
+    user["metadata"] = {{"name", name}, {"namespace", name_space}};
+    user["spec"]["acls"] = Json::parse(acls);
+    ASSERT_TRUE(store_->apply(kube::Object(user), "test"));
   }
   void run_for(std::chrono::seconds time) {
     for (; time > 0s; time -= 1s) {
@@ -80,8 +81,9 @@ class SteadyUsersTest : public ReconcilerTest {
 TEST_F(SteadyUsersTest, many_users_wait_for_a_look_at_their_secrets_but_not_for_a_repair_in_the_cluster) {
   constexpr int kUsers = 450;
   add_users(kUsers);
-  add_user("shop", "shop.anna",
-           "[{resource: {type: group, name: connect-shop., patternType: prefix}, operations: [Read]}]");
+  add_user(
+      "shop", "shop.anna",
+      R"([{"resource": {"type": "group", "name": "connect-shop.", "patternType": "prefix"}, "operations": ["Read"]}])");
   run_for(3s);
   ASSERT_EQ(state("KafkaUser", "shop.anna", "shop"), "ready");
   const std::string password = kafka_.user("u99")->password;  // the last by name, and so in the line
