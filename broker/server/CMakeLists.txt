@@ -8,7 +8,6 @@ broker_library(server
     foreign_protocol.cc
     forwarded_requests.cc
     frame_decoder.cc
-    login_queue.cc
     peer_requests.cc
     purgatory.cc
     reactor.cc

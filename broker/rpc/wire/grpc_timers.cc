@@ -5,7 +5,7 @@
 // timer thread starts the next ping, the closure is in two lists, and the process crashes. A broker that is starved of
 // CPU time or paused can meet that. With one thread at a time, the timeout always runs before the next ping.
 
-#include <mutex>
+#include "broker/base/mutex.h"
 
 namespace millrace::rpc {
 
@@ -13,13 +13,15 @@ namespace millrace::rpc {
 int take_timers(void* next) asm("__real__Z16grpc_timer_checkPN9grpc_core9TimestampE");
 int take_timers_in_turn(void* next) asm("__wrap__Z16grpc_timer_checkPN9grpc_core9TimestampE");
 
-[[gnu::used]] int take_timers_in_turn(void* next) {
+[[gnu::used]] NO_THREAD_SAFETY_ANALYSIS int take_timers_in_turn(void* next) {
   constexpr int kTimersFired = 2;
-  static std::mutex mutex;  // has no destructor, so gRPC's threads may use it until the process ends
-  thread_local std::unique_lock turn(mutex, std::defer_lock);
-  if (!turn.owns_lock()) turn.lock();
+  static Mutex
+      turn;  // held from one call to the next while timers run. It has no destructor, so it outlasts all threads.
+  thread_local bool has_turn = false;
+  if (!has_turn) turn.lock();
   const int result = take_timers(next);
-  if (result != kTimersFired) turn.unlock();
+  has_turn = result == kTimersFired;
+  if (!has_turn) turn.unlock();
   return result;
 }
 

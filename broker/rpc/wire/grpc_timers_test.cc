@@ -1,4 +1,3 @@
-#include <chrono>
 #include <string>
 #include <thread>
 #include <vector>
@@ -38,7 +37,7 @@ TEST(GrpcTimers, keepalive_timeouts_that_race_with_answers_do_not_crash_the_proc
 
   // Each channel connects again whenever the server has closed its connection.
   grpc::CompletionQueue changes;
-  const auto end = std::chrono::system_clock::now() + std::chrono::seconds(2);
+  const gpr_timespec end = gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_seconds(2, GPR_TIMESPAN));
   const auto watch = [&](grpc::Channel* one) { one->NotifyOnStateChange(one->GetState(true), end, &changes, one); };
   std::vector<std::shared_ptr<grpc::Channel>> channels;
   for (int number = 0; number < 20; ++number) {
@@ -54,7 +53,7 @@ TEST(GrpcTimers, keepalive_timeouts_that_race_with_answers_do_not_crash_the_proc
   void* tag = nullptr;
   bool is_in_time = false;
   for (size_t watched = channels.size(); watched > 0 && changes.Next(&tag, &is_in_time);) {
-    if (is_in_time && std::chrono::system_clock::now() < end) {
+    if (is_in_time && gpr_time_cmp(gpr_now(GPR_CLOCK_MONOTONIC), end) < 0) {
       ++changed;
       watch(static_cast<grpc::Channel*>(tag));
     } else {
