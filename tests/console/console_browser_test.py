@@ -300,6 +300,7 @@ class Pages(SecuredBroker):
 
     def test_transactions(self):
         self.write("ledger", {"value": "first"})
+        page = self.log_in()  # first, because the broker itself ends the hanging transaction after 8 to 12 seconds
         with Client(self.broker.bootstrap) as client:
             def succeeds(api, version, **fields):
                 return until(lambda: not any(error_codes(answer := client.ask(api, version, **fields))) and answer, f"{api} succeeds")
@@ -311,7 +312,6 @@ class Pages(SecuredBroker):
             orphan = batch([b"open"], attributes=TRANSACTIONAL, producer=(2**63 - 1, 0, 0))
             succeeds("Produce", 8, TransactionalId="lost", Acks=-1, TimeoutMs=10_000,
                      TopicData=[{"Name": "ledger", "PartitionData": [{"Index": 0, "Records": orphan}]}])
-        page = self.log_in()
         page.press("Diagnosis")
         page.shows(f"{SHOWN_MARKUP} Ongoing", "ledger-0 9223372036854775807 1")
         page.photograph("transactions")
