@@ -4,8 +4,8 @@
 
 namespace millrace {
 
-// An immutable value of which many objects have equal copies, such as the configuration of a topic's partitions. It
-// shares its memory with the previous value that the same thread has made, if both are equal.
+// Holds an immutable value that is often the same in many objects, such as the configuration of partitions. If a
+// thread stores the same value several times in a row, all those holders share one copy of it.
 template <class T>
 class SharedValue {
  public:
