@@ -82,6 +82,7 @@ struct Acl {
 // A mirror saves the records that it truncates in the topic NAME.diverged.SECONDS. Returns NAME if `name` has this
 // form.
 inline constexpr std::string_view kSavedInfix = ".diverged.";
+inline constexpr size_t kShortenedSavedBytes = 249;  // NAME has lost its end in a name that is this long
 std::optional<std::string_view> topic_of_saved(std::string_view name);
 
 // Fails with invalid_argument if the filter has an unknown number.

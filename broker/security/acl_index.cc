@@ -94,7 +94,8 @@ uint32_t AclIndex::allowed(const Caller& caller, ResourceType type, std::string_
   if (!original) return own;
   // A pattern, or the lack of ACLs, must not open the saved records of a topic that the caller may not use. The longest
   // names have lost their end, so their topic is unknown.
-  uint32_t inherited = name.size() < metadata::kTopicNameBytesMax ? kAllOperations : 0;
+  static_assert(acl::kShortenedSavedBytes == metadata::kTopicNameBytesMax);
+  uint32_t inherited = name.size() < acl::kShortenedSavedBytes ? kAllOperations : 0;
   for (; original; original = acl::topic_of_saved(*original)) inherited &= allowed_on(caller, type, *original, false);
   AclRules::Verdict named{.host = caller.host};
   for_rules_of(caller, [&](const AclRules& rules) { rules.consult_pattern({type, false, name}, named); });

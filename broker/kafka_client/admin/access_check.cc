@@ -35,21 +35,18 @@ bool covers_operation(const Acl& acl, AclOperation asked) {
   return asked == Op::describe_configs && own == Op::alter_configs;
 }
 
-void note_unreadable(AccessVerdict& verdict, const std::string& key) {
-  verdict.unknown.push_back(key);
-  verdict.reason += " The brokers do not show " + key + ", which could allow it.";
-}
-
-void note_unknown_host(AccessVerdict& verdict) {
-  verdict.unknown.emplace_back("host");
-  verdict.reason +=
-      verdict.is_allowed ? " Other ACLs deny it from certain hosts." : " Other ACLs allow it from certain hosts.";
-}
-
-void note_unknown_groups(AccessVerdict& verdict) {
-  verdict.unknown.emplace_back("groups");
-  verdict.reason +=
-      verdict.is_allowed ? " Other ACLs deny it to certain groups." : " Other ACLs allow it to certain groups.";
+// `what` is one of AccessVerdict::unknown.
+void note_unknown(AccessVerdict& verdict, const std::string& what) {
+  if (std::ranges::count(verdict.unknown, what) > 0) return;
+  verdict.unknown.push_back(what);
+  const std::string other_acls = verdict.is_allowed ? " Other ACLs deny it " : " Other ACLs allow it ";
+  if (what == "host") {
+    verdict.reason += other_acls + "from certain hosts.";
+  } else if (what == "groups") {
+    verdict.reason += other_acls + "to certain groups.";
+  } else {
+    verdict.reason += " The brokers do not show " + what + ", which could allow it.";
+  }
 }
 
 bool is_of_group(const Acl& acl) { return acl.principal.starts_with(acl::kGroupPrefix); }
@@ -67,7 +64,8 @@ std::string through_group(const AccessQuestion& question, const std::vector<Acl>
 }
 
 // `acls` are those of the resource.
-AccessVerdict decide_operation(const AccessQuestion& question, AclOperation operation, const std::vector<Acl>& acls) {
+AccessVerdict decide_operation(const AccessQuestion& question, const std::vector<Acl>& acls) {
+  const AclOperation operation = question.operation;
   std::vector<Acl> allowing;
   std::vector<Acl> denying;
   std::set<AclPermission> elsewhere, of_other_groups;
@@ -92,25 +90,70 @@ AccessVerdict decide_operation(const AccessQuestion& question, AclOperation oper
   }
   verdict.reason += ".";
   const AclPermission opposite = verdict.is_allowed ? AclPermission::deny : AclPermission::allow;
-  if (elsewhere.contains(opposite)) note_unknown_host(verdict);
-  if (of_other_groups.contains(opposite)) note_unknown_groups(verdict);
+  if (elsewhere.contains(opposite)) note_unknown(verdict, "host");
+  if (of_other_groups.contains(opposite)) note_unknown(verdict, "groups");
   return verdict;
 }
 
-AccessVerdict decide_all_operations(const AccessQuestion& question, const std::vector<Acl>& acls) {
-  std::set<Acl> allowing;
-  std::set<std::string> unknown;
-  for (const AclOperation operation : operations_on(question.type)) {
-    AccessVerdict one = decide_operation(question, operation, acls);
-    if (!one.is_allowed) return one;
-    allowing.insert(one.acls.begin(), one.acls.end());
-    unknown.insert(one.unknown.begin(), one.unknown.end());
+AccessVerdict decide_resource(const AccessQuestion& question, std::vector<Acl> acls,
+                              const AuthorizerSettings& settings) {
+  const AclFilter of_resource = filter_for(question);
+  std::erase_if(acls, [&](const Acl& acl) { return !acl.matches(of_resource); });
+  if (acls.empty() && settings.is_open_without_acls.value_or(false)) {
+    return {true, std::string("The resource has no ACLs, and ") + kOpenWithoutAclsKey + " is true."};
   }
-  AccessVerdict verdict{
-      true, "ACLs allow every operation for " + question.principal + ".", {allowing.begin(), allowing.end()}};
+  AccessVerdict verdict = decide_operation(question, acls);
+  if (acls.empty() && !settings.is_open_without_acls.has_value()) note_unknown(verdict, kOpenWithoutAclsKey);
+  return verdict;
+}
+
+std::optional<AccessQuestion> about_original(AccessQuestion question) {
+  const auto name = question.type == AclResource::topic ? acl::topic_of_saved(question.name) : std::nullopt;
+  if (!name) return std::nullopt;
+  question.name = std::string(*name);
+  return question;
+}
+
+// Saved records need an ACL with their exact name, or else the same permission on each topic that they come from.
+AccessVerdict decide_with_originals(const AccessQuestion& question, const std::vector<Acl>& acls,
+                                    const AuthorizerSettings& settings) {
+  AccessVerdict verdict = decide_resource(question, acls, settings);
+  if (!verdict.is_allowed || !about_original(question)) return verdict;
+  std::vector<Acl> exact = acls;
+  std::erase_if(
+      exact, [&](const Acl& acl) { return acl.type != question.type || acl.is_prefix || acl.name != question.name; });
+  const AccessVerdict named = decide_operation(question, exact);
+  if (named.is_allowed) return verdict;
+  const auto refuse = [&](AccessVerdict refusal) {
+    for (const std::string& what : named.unknown) note_unknown(refusal, what);
+    return refusal;
+  };
+  if (question.name.size() >= acl::kShortenedSavedBytes) {
+    return refuse({false, "Saved records whose name was shortened need an ACL with their exact name."});
+  }
+  for (auto original = about_original(question); original; original = about_original(*original)) {
+    AccessVerdict inherited = decide_resource(*original, acls, settings);
+    inherited.reason.insert(0, "Saved records also need the permission on their topic, " + original->name + ". ");
+    if (!inherited.is_allowed) return refuse(std::move(inherited));
+    for (const std::string& what : inherited.unknown) note_unknown(verdict, what);
+  }
+  return verdict;
+}
+
+AccessVerdict decide_all_operations(AccessQuestion question, const std::vector<Acl>& acls,
+                                    const AuthorizerSettings& settings) {
+  AccessVerdict verdict{true, "ACLs allow every operation for " + question.principal + "."};
+  std::set<Acl> allowing;
+  for (const AclOperation operation : operations_on(question.type)) {
+    question.operation = operation;
+    AccessVerdict one = decide_with_originals(question, acls, settings);
+    if (!one.is_allowed) return one;
+    if (one.acls.empty()) verdict.reason = one.reason;  // The resource is open without ACLs.
+    allowing.insert(one.acls.begin(), one.acls.end());
+    for (const std::string& what : one.unknown) note_unknown(verdict, what);
+  }
+  verdict.acls.assign(allowing.begin(), allowing.end());
   sort_acls(verdict.acls);
-  if (unknown.contains("host")) note_unknown_host(verdict);
-  if (unknown.contains("groups")) note_unknown_groups(verdict);
   return verdict;
 }
 
@@ -146,33 +189,23 @@ AccessVerdict decide_access(const AccessQuestion& question, const std::vector<Ac
   for (const std::string_view user : millrace::split(super_users, ';')) {
     if (trim(user) == question.principal) return {true, question.principal + " is a super user, so ACLs do not apply."};
   }
-  const AclFilter of_resource = filter_for(question);
-  std::vector<Acl> own = acls;
-  std::erase_if(own, [&](const Acl& acl) { return !acl.matches(of_resource); });
-  if (own.empty() && settings.is_open_without_acls.value_or(false)) {
-    return {true, std::string("The resource has no ACLs, and ") + kOpenWithoutAclsKey + " is true."};
-  }
-  AccessVerdict verdict = question.operation == AclOperation::all ? decide_all_operations(question, own)
-                                                                  : decide_operation(question, question.operation, own);
-  if (own.empty() && !settings.is_open_without_acls.has_value()) note_unreadable(verdict, kOpenWithoutAclsKey);
-  if (!verdict.is_allowed && !settings.super_users) note_unreadable(verdict, kSuperUsersKey);
+  AccessVerdict verdict = question.operation == AclOperation::all ? decide_all_operations(question, acls, settings)
+                                                                  : decide_with_originals(question, acls, settings);
+  if (!verdict.is_allowed && !settings.super_users) note_unknown(verdict, kSuperUsersKey);
   return verdict;
 }
 
 Result<AccessVerdict> check_access(Cluster& cluster, const AccessQuestion& question) {
-  const auto acls = list_acls(cluster, filter_for(question));
-  if (!acls && acls.error().code != Errc::policy_violation) return acls.error();
-  if (!acls) return AccessVerdict{true, "The cluster has no authorizer, so every client may do everything."};
-  AccessVerdict verdict = decide_access(question, *acls, read_authorizer_settings(cluster));
-  const auto saved_from = question.type == AclResource::topic ? acl::topic_of_saved(question.name) : std::nullopt;
-  const auto is_exact = [&](const Acl& acl) { return !acl.is_prefix && acl.name == question.name; };
-  if (!verdict.is_allowed || !saved_from || std::ranges::any_of(verdict.acls, is_exact)) return verdict;
-  AccessQuestion original = question;
-  original.name = *saved_from;
-  TRY_ASSIGN(AccessVerdict inherited, check_access(cluster, original));
-  if (inherited.is_allowed && inherited.unknown.empty()) return verdict;
-  inherited.reason.insert(0, "Saved records also need the permission on their topic, " + original.name + ". ");
-  return inherited;
+  std::set<Acl> all;
+  for (std::optional about = question; about; about = about_original(*about)) {
+    const auto acls = list_acls(cluster, filter_for(*about));
+    if (!acls && acls.error().code != Errc::policy_violation) return acls.error();
+    if (!acls) return AccessVerdict{true, "The cluster has no authorizer, so every client may do everything."};
+    all.insert(acls->begin(), acls->end());
+  }
+  std::vector<Acl> sorted(all.begin(), all.end());
+  sort_acls(sorted);
+  return decide_access(question, sorted, read_authorizer_settings(cluster));
 }
 
 }  // namespace millrace::kafka_client

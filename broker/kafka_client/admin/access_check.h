@@ -33,7 +33,7 @@ struct AccessVerdict {
 };
 
 bool is_ip_address(const std::string& text);
-// `acls` has at least the resource's ACLs of all principals.
+// `acls` has at least the resource's ACLs of all principals, and for saved records also those of their topics.
 AccessVerdict decide_access(const AccessQuestion& question, const std::vector<Acl>& acls,
                             const AuthorizerSettings& settings);
 // Reads the ACLs, and the properties of one broker. Errors: those of list_acls(), but not for a missing authorizer.

@@ -53,6 +53,24 @@ TEST_F(AccessCheck, ADenialForOneOfTheGroupsWinsAndUnknownGroupsAreNamed) {
   EXPECT_EQ(as_member(std::nullopt).unknown, Names{"groups"});
 }
 
+TEST_F(AccessCheck, SavedRecordsNeedTheirExactNameOrThePermissionOnEachOfTheirTopics) {
+  const auto ask = [&](Op operation, const std::string& name) {
+    return decide_access({"User:anna", "", operation, AclResource::topic, name}, acls_, settings_);
+  };
+  add(Op::all).name = "*";
+  EXPECT_TRUE(ask(Op::all, "orders.diverged.1").is_allowed);
+  EXPECT_FALSE(ask(Op::read, std::string(238, 'o') + ".diverged.1").is_allowed);
+  add(Op::write, AclPermission::deny).host = "10.0.0.1";
+  EXPECT_EQ(ask(Op::write, "orders.diverged.1").unknown, Names{"host"});
+
+  add(Op::all, AclPermission::deny);
+  EXPECT_FALSE(ask(Op::read, "orders.diverged.1").is_allowed);
+  add(Op::read).name = "orders.diverged.1";
+  EXPECT_TRUE(ask(Op::read, "orders.diverged.1").is_allowed);
+  EXPECT_FALSE(ask(Op::all, "orders.diverged.1").is_allowed);
+  EXPECT_FALSE(ask(Op::read, "orders.diverged.1.diverged.2").is_allowed);
+}
+
 TEST_F(AccessCheck, APermissionImpliesItsOwnKindOfDescribing) {
   add(Op::alter_configs);
   EXPECT_TRUE(may(Op::describe_configs));
