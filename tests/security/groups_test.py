@@ -116,6 +116,9 @@ class Groups(SecureTest):
             paul = self.login(sub="paul", groups=groups)
             self.assertEqual(paul.ask("CreateDelegationToken", 3, MaxLifetimeMs=-1)["ErrorCode"], TOKEN_NOT_ALLOWED)
             self.assertEqual(paul.ask("RenewDelegationToken", 2, Hmac=older["Hmac"], RenewPeriodMs=9999)["ErrorCode"], TOKEN_NOT_ALLOWED)
+        ends = [paul.accepted("ExpireDelegationToken", 2, Hmac=older["Hmac"], ExpiryTimePeriodMs=period)["ExpiryTimestampMs"] for period in (600_000, 900_000)]
+        self.assertLess(ends[0], older["ExpiryTimestampMs"])
+        self.assertEqual(ends[1], ends[0])
         paul.accepted("ExpireDelegationToken", 2, Hmac=older["Hmac"], ExpiryTimePeriodMs=-1)
 
     def test_the_operators_request_gives_acls_to_the_group_and_not_to_a_user_of_its_name(self):

@@ -49,7 +49,8 @@ void change_token(Services& services, const RequestContext& context, const Bytes
                 metadata::ChangeToken{.hmac_digest = security::token_digest(hmac.text()),
                                       .caller = context.connection->principal.user,
                                       .period_ms = period_ms,
-                                      .renews = renews},
+                                      .renews = renews,
+                                      .may_extend = !has_groups(context)},
                 std::move(reply), [](const AccessResult& result) {
                   Response response;
                   response.error_code = protocol::wire(token_error(result));

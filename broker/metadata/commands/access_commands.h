@@ -67,6 +67,7 @@ struct ChangeToken {
   std::string caller;
   int64_t period_ms = 0;  // from now; negative: the token is removed
   bool renews = false;    // decides only the order of errors
+  bool may_extend = true;
 };
 
 struct ChangeAccess {

@@ -51,7 +51,8 @@ Decision<AccessReply> decide_access(const ClusterImage& image, const ChangeToken
   if (!token.may_be_managed_by(command.caller)) return only_item(Errc::permission_denied);
   if (is_too_late) return only_item(Errc::timed_out);
   Decision<AccessReply> decision = only_item(ok());
-  token.expires_ms = now + std::clamp<int64_t>(command.period_ms, 0, std::max<int64_t>(token.max_ms - now, 0));
+  const Timestamp latest = command.may_extend ? token.max_ms : token.expires_ms;
+  token.expires_ms = now + std::clamp<int64_t>(command.period_ms, 0, std::max<int64_t>(latest - now, 0));
   decision.reply.expires_ms = token.expires_ms;
   add(decision.records,
       DelegationTokenRecord{found->first, command.period_ms < 0 ? std::nullopt : std::optional(std::move(token))});
