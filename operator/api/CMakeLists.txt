@@ -31,6 +31,6 @@ find_package(yaml-cpp REQUIRED)
 operator_library(api
   SRCS listener.cc listener_rules.cc manifest.cc namespace_prefixes.cc quantity.cc resources.cc rules.cc schema.cc schema_tree.cc typed.cc yaml_json.cc
   TESTS listener_test.cc manifest_test.cc samples_test.cc typed_test.cc
-  DEPS kube
+  DEPS kube broker/acl
   LIBS yaml-cpp)
 add_dependencies(operator_api api_fields)

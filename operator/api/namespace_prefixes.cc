@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/acl/acl.h"
 #include "operator/api/connect_prefixes.h"
 
 namespace millrace::api {
@@ -57,6 +58,8 @@ std::vector<std::string> prefixes_of(const std::vector<NamespacePrefixes>& all, 
 std::string why_name_is_refused(const std::vector<NamespacePrefixes>& all, const std::string& name_space,
                                 std::string_view name) {
   if (all.empty()) return {};
+  // Saved records belong to the owner of their topic, although their name may begin with another team's prefix.
+  while (const auto original = acl::topic_of_saved(name)) name = *original;
   std::string listed;
   for (const std::string& prefix : prefixes_of(all, name_space)) {
     if (name.starts_with(prefix)) return {};

@@ -166,6 +166,7 @@ TEST_F(GroupPassTest, another_namespace_needs_admission_and_its_prefixes) {
   EXPECT_EQ(pass("one", "bank"), "NameNotAllowed");
   clock_.advance(std::chrono::seconds(5));
   EXPECT_EQ(put("one", "errors.deadletterqueue.topic.name: dlq.bank.jobs", "shop"), "NameNotAllowed");
+  EXPECT_EQ(put("one", "errors.deadletterqueue.topic.name: shop.diverged.7", "shop"), "NameNotAllowed");
   EXPECT_EQ(stored(), "");
   EXPECT_EQ(put("one", "errors.deadletterqueue.topic.name: dlq.shop.jobs", "shop"), "ready");
   EXPECT_EQ(put("two", "a: 1"), "GroupNameTaken");

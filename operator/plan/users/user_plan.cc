@@ -52,12 +52,8 @@ std::string why_rule_is_refused(const api::KafkaCluster& cluster, const std::str
     const bool is_harmless = rule.type == "allow" && rule.operations == std::vector<std::string>{"IdempotentWrite"};
     return is_harmless ? "" : "spec.namespacePrefixes of the cluster allows only IdempotentWrite on it";
   }
-  std::string_view name = rule.resource.name;
-  // An ACL with the exact name of saved records opens them, whoever owns their topic.
-  const bool may_open = rule.type == "allow" && rule.resource.type == "topic" && rule.resource.pattern_type != "prefix";
-  while (may_open && acl::topic_of_saved(name)) name = *acl::topic_of_saved(name);
-  return api::why_connect_name_is_refused(cluster.namespace_prefixes, name_space, connect_prefix_for(rule), name,
-                                          neighbors);
+  return api::why_connect_name_is_refused(cluster.namespace_prefixes, name_space, connect_prefix_for(rule),
+                                          rule.resource.name, neighbors);
 }
 
 // The parts of a denial that lie within the namespace's prefixes, or on the derived names of Connect that `rules` have.
@@ -159,7 +155,8 @@ std::string remove_refused_acls(const api::KafkaCluster& cluster, api::KafkaUser
     if (acls > kAclsOfUserMax) {
       user.acls = std::move(accepted);
       std::erase_if(user.acls, [](const api::AclRule& one) { return one.type == "allow"; });
-      return "no permission has an effect, because narrowing the deny rules to the namespace's names gives more than " +
+      return "no permission and no wide deny rule has an effect, because narrowing those rules to the namespace's "
+             "names gives more than " +
              std::to_string(kAclsOfUserMax) + " ACLs; name the resources in those rules";
     }
     if (user.acls.size() > before || !first.empty()) continue;
