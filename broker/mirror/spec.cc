@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "broker/acl/acl.h"
 #include "broker/base/numbers.h"
 #include "broker/base/url.h"
 #include "broker/metadata/config/schemas_config.h"
@@ -102,6 +103,7 @@ Result<Selection> Selection::parse(const std::vector<std::string>& names, std::s
                                    std::string_view excluded) {
   Selection selection{.names = {names.begin(), names.end()}, .pattern = {}, .excluded = {}};
   TRY_ASSIGN(selection.pattern, parse_pattern(pattern));
+  selection.open_ended = parse_pattern(protocol::open_ended_alternatives(pattern)).value_or(std::nullopt);
   TRY_ASSIGN(selection.excluded, parse_pattern(excluded));
   return selection;
 }
@@ -140,7 +142,8 @@ Result<Spec> Spec::parse(const ConfigValues& properties) {
 }
 
 bool Spec::may_see(std::string_view name) const {
-  if (tenant_prefixes && name == metadata::kSchemasTopic) return false;  // It has the schemas of all tenants.
+  if (tenant_prefixes && name == metadata::kSchemasTopic) return false;      // It has the schemas of all tenants.
+  while (const auto original = acl::topic_of_saved(name)) name = *original;  // Its owner has the saved records.
   return !tenant_prefixes || std::any_of(tenant_prefixes->begin(), tenant_prefixes->end(),
                                          [&](const std::string& prefix) { return name.starts_with(prefix); });
 }

@@ -16,12 +16,15 @@ struct Selection {
   std::set<std::string, std::less<>> names;
   std::optional<machine::Pattern> pattern;
   std::optional<machine::Pattern> excluded;
+  std::optional<machine::Pattern> open_ended{};  // the alternatives of `pattern` that end with ".*"
 
   // Empty patterns match nothing. Error: invalid_config.
   static Result<Selection> parse(const std::vector<std::string>& names, std::string_view pattern,
                                  std::string_view excluded = {});
   bool is_empty() const { return names.empty() && !pattern; }
   bool has(std::string_view name) const;
+  // Whether it certainly has every name that begins with `prefix`.
+  bool has_all_with(std::string_view prefix) const { return !excluded && open_ended && open_ended->matches(prefix); }
 };
 
 // The properties of a mirror; see broker/protocol/mirror_api.h.

@@ -54,6 +54,8 @@ TEST(Spec, a_tenant_reaches_only_its_prefixes) {
   ASSERT_TRUE(spec);
   EXPECT_TRUE(spec->has_topic("b-1") && spec->has_group("a-1"));
   EXPECT_FALSE(spec->has_topic("c-1") || spec->has_group("c-1"));
+  EXPECT_TRUE(spec->has_topic("a-1.diverged.7"));
+  EXPECT_FALSE(spec_with({{"tenant.prefixes", "hr."}})->has_topic("hr.diverged.7"));
   EXPECT_FALSE(spec_with({{"tenant.prefixes", ""}})->has_topic("a"));
   EXPECT_FALSE(spec_with({{"tenant.prefixes", "a-"}, {"acls.enable", "true"}}));
 }

@@ -29,6 +29,9 @@ enum class HandOver : int8_t { refuse_writes = 1, accept_writes, follow };
 // MirrorMaker 2 separates patterns by commas, as in "orders, shop-.*". Returns one regular expression for such a list.
 // It also matches what the text itself does, because the name of a group can have a comma.
 std::string pattern_of_list(std::string_view text);
+// Returns an expression for those alternatives of such a list that end with ".*". A name that it matches stays a match
+// whatever is appended.
+std::string open_ended_alternatives(std::string_view text);
 
 // The properties are in the metadata log, the backup and every status, so a new address must not have the form
 // USER:PASSWORD@HOST. Error: invalid_config, with a message that does not repeat the address.

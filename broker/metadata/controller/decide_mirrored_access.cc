@@ -71,9 +71,10 @@ Status add_change(Records& records, const ControllerState& state, const FollowAc
     if (following.has_copies && following.was_primary && exists(acl) && !at_source.contains(acl)) removed.insert(acl);
   }
   // What a primary and its standby both have follows the primary, also after they have switched.
+  // Any source can claim to be paired, whereas it needs Alter on this cluster to take over from it.
   for (const Acl& acl : at_source) {
-    if ((command.is_paired || following.was_primary || is_shared(acl)) && exists(acl) &&
-        listed.size() < kMirroredAccessMax)
+    const bool is_of_pair = command.is_paired && !(following.has_copies && command.on_own_resources.contains(acl));
+    if ((is_of_pair || following.was_primary || is_shared(acl)) && exists(acl) && listed.size() < kMirroredAccessMax)
       listed.insert(acl);
   }
   for (const Acl& acl : removed) add(records, AclRecord{acl, false});

@@ -128,6 +128,18 @@ TEST_F(MirrorDecisions, a_denial_that_two_sources_have_stays_for_the_topics_of_t
   }
 }
 
+TEST_F(MirrorDecisions, a_source_that_claims_to_be_paired_cannot_remove_the_acls_of_own_topics) {
+  for (const std::string name : {"t", "own"}) {
+    const Acl denial{.name = name, .principal = "User:eve", .host = "*", .allows = false};
+    cluster_.state.apply(cluster_.image().applied.next(), AclRecord{denial, true});
+    FollowAcls command{.mirror = "m", .created = {denial}, .is_paired = true};
+    if (name == "own") command.on_own_resources = {denial};
+    EXPECT_EQ(change(std::move(command)), "ok");
+    EXPECT_EQ(change(FollowAcls{"m", {}}), "ok");
+    EXPECT_EQ(cluster_.image().acls && cluster_.image().acls->all.find(denial) != nullptr, name == "own");
+  }
+}
+
 TEST_F(MirrorDecisions, what_a_standby_has_made_of_a_pattern_does_not_outlive_it) {
   const Acl narrowed{.name = "shop", .principal = "User:a", .host = "*"};
   const auto revoked = [&] { return revoked_acls(cluster_.image(), *find_mirror(cluster_.image(), "m")); };

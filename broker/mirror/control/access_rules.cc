@@ -29,6 +29,18 @@ bool may_concern_anyone(const Acl& acl) {
   return acl.principal == metadata::kAnyone || acl.principal.starts_with(metadata::kGroupPrefix);
 }
 
+struct Resources {
+  Names literals, prefixes;
+
+  // Whether one of the prefixes covers all that the ACL does.
+  bool include(const Acl& acl) const {
+    for (size_t size = 0; size <= std::min(stem_of(acl).size(), acl::kAclTextBytesMax); ++size) {
+      if (prefixes.contains(stem_of(acl).substr(0, size))) return true;
+    }
+    return false;
+  }
+};
+
 // Tells whether an ACL has a resource and a user in common with one of many others.
 class Overlaps {
  public:
@@ -38,26 +50,25 @@ class Overlaps {
       (is_pattern(acl) ? resources->prefixes : resources->literals).emplace(stem_of(acl));
   }
   bool has(const Acl& acl) const {
-    const auto is_in = [&](const auto& index, const auto& key) {
-      const auto found = index.find(key);
-      return found != index.end() && found->second.overlap(acl);
+    return std::ranges::any_of(of_same_users(acl), [&](const Resources* others) {
+      return others->include(acl) || covers_one(acl, others->literals) || covers_one(acl, others->prefixes);
+    });
+  }
+  std::vector<const Resources*> of_same_users(const Acl& acl) const {
+    std::vector<const Resources*> all;
+    const auto take = [&](const auto& index, const auto& key) {
+      if (const auto found = index.find(key); found != index.end()) all.push_back(&found->second);
     };
-    if (may_concern_anyone(acl)) return is_in(of_all_, acl.type);
-    return is_in(by_principal_, std::pair(acl.type, acl.principal)) ||
-           is_in(by_principal_, std::pair(acl.type, std::string(metadata::kAnyone)));
+    if (may_concern_anyone(acl)) {
+      take(of_all_, acl.type);
+    } else {
+      take(by_principal_, std::pair(acl.type, acl.principal));
+      take(by_principal_, std::pair(acl.type, std::string(metadata::kAnyone)));
+    }
+    return all;
   }
 
  private:
-  struct Resources {
-    Names literals, prefixes;
-
-    bool overlap(const Acl& acl) const {
-      for (size_t size = 0; size <= std::min(stem_of(acl).size(), acl::kAclTextBytesMax); ++size) {
-        if (prefixes.contains(stem_of(acl).substr(0, size))) return true;
-      }
-      return covers_one(acl, literals) || covers_one(acl, prefixes);
-    }
-  };
   std::map<ResourceType, Resources> of_all_;
   std::map<std::pair<ResourceType, std::string>, Resources> by_principal_;
 };
@@ -81,11 +92,11 @@ class Chooser {
       if (is_created || here_.copied.contains(acl)) permissions.add(acl);
     }
     for (const Acl& acl : source_.valid) {
-      if (!acl.allows && (here_.copied.contains(acl) || is_selected(acl) || permissions.has(acl))) chosen_[acl] = true;
+      if (!acl.allows && (here_.copied.contains(acl) || is_selected(acl) || permissions.has(acl)))
+        take_denial(acl, permissions);
     }
     for (const Acl& acl : here_.copied) {
-      if (!acl.allows && acl.type == ResourceType::topic && covers_one(acl, here_.promoted))
-        chosen_.emplace(acl, false);
+      if (!acl.allows && acl.type == ResourceType::topic && covers_one(acl, here_.promoted)) choose(acl, false);
     }
     fit_into_room();
     return std::move(choice_);
@@ -108,7 +119,7 @@ class Chooser {
       return;
     }
     const bool is_too_wide = may_cover_own(acl);
-    chosen_[acl] = chosen_[acl] || !is_too_wide;
+    choose(acl, !is_too_wide);
     if (!is_too_wide || !is_pattern(acl) || here_.copied.contains(acl)) return;
     if (acl.type == ResourceType::topic) {
       narrow(acl, here_.copies, /*is_created=*/true);
@@ -120,6 +131,29 @@ class Chooser {
     }
   }
 
+  // A denial must not lock users out of what this cluster owns. It is needed only for the copies, and where it limits a
+  // copied permission.
+  void take_denial(const Acl& acl, const Overlaps& permissions) {
+    const std::vector<const Resources*> limited = permissions.of_same_users(acl);
+    const auto needs_all = [&](const Resources* others) {
+      return others->include(acl) || (!is_pattern(acl) && others->literals.contains(acl.name));
+    };
+    const bool is_whole = here_.copied.contains(acl) || !may_cover_own(acl) || std::ranges::any_of(limited, needs_all);
+    choose(acl, is_whole);
+    if (is_whole || !is_pattern(acl)) return;
+    if (acl.type == ResourceType::topic) narrow(acl, here_.copies, /*is_created=*/true);
+    for (const Resources* const others : limited) {
+      narrow(acl, others->literals, /*is_created=*/true);
+      narrow(acl, others->prefixes, /*is_created=*/true, /*are_prefixes=*/true);
+    }
+  }
+
+  void choose(const Acl& acl, bool is_created) {
+    const auto [at, is_new] = chosen_.emplace(acl, false);
+    at->second = at->second || is_created;
+    if (is_new && !acl.allows) ++denials_;
+  }
+
   bool may_cover_own(const Acl& acl) const {
     if (acl.type == ResourceType::topic) {
       // The wildcard covers the registry's topic at the source as well.
@@ -127,26 +161,25 @@ class Chooser {
       if (!stem_of(acl).empty() && covers(acl, schemas) && !here_.copies.contains(schemas)) return true;
       // An ACL with the exact name of saved records opens them.
       for (auto from = acl::topic_of_saved(acl.name); from && !acl.is_prefix; from = acl::topic_of_saved(*from)) {
+        if (here_.deleted.contains(*from)) return true;
         if (here_.own_topics.contains(*from) && !here_.promoted.contains(*from)) return true;
       }
-      return covers_one(acl, here_.own_topics);
+      return covers_one(acl, here_.own_topics) || (acl.allows && covers_one(acl, here_.deleted));
     }
     // The controller knows neither the groups nor the transactional IDs that belong to this cluster's own topics.
     if (!is_pattern(acl) || here_.own_topics.size() <= here_.promoted.size()) return false;
-    if (acl.type != ResourceType::group) return stem_of(acl).empty();
-    const Selection& groups = spec_.groups;
-    const std::string stem(stem_of(acl));
-    return groups.excluded || !groups.pattern || !groups.pattern->matches(stem) || !groups.pattern->matches(stem + "?");
+    return acl.type == ResourceType::group ? !spec_.groups.has_all_with(stem_of(acl)) : stem_of(acl).empty();
   }
 
-  void narrow(const Acl& pattern, const Names& names, bool is_created) {
+  void narrow(const Acl& pattern, const Names& names, bool is_created, bool are_prefixes = false) {
     for (auto at = names.lower_bound(stem_of(pattern)); at != names.end() && covers(pattern, *at); ++at) {
-      if (chosen_.size() > source_.valid.size() + here_.room) return;  // fit_into_room() reports it
-      Acl literal = pattern;
-      literal.is_prefix = false;
-      literal.name = *at;
-      chosen_[literal] = chosen_[literal] || is_created;
-      if (is_created) choice_.narrowed.insert(*at);
+      // fit_into_room() reports it, and keeps no permission if the denials alone are too many.
+      if (pattern.allows ? chosen_.size() > source_.valid.size() + here_.room : denials_ > here_.room) return;
+      Acl part = pattern;
+      part.is_prefix = are_prefixes;
+      part.name = *at;
+      choose(part, is_created);
+      if (is_created && pattern.allows) choice_.narrowed.insert(*at);
     }
   }
 
@@ -161,7 +194,10 @@ class Chooser {
       ENSURE(all[here_.room].first.allows || here_.room == 0 || !all[here_.room - 1].first.allows);
       all.resize(here_.room);
     }
-    for (auto& [acl, is_created] : all) (is_created ? choice_.created : choice_.kept).push_back(std::move(acl));
+    for (auto& [acl, is_created] : all) {
+      if (may_cover_own(acl)) choice_.on_own_resources.insert(acl);
+      (is_created ? choice_.created : choice_.kept).push_back(std::move(acl));
+    }
   }
 
   const Spec& spec_;
@@ -170,6 +206,7 @@ class Chooser {
   Overlaps invalid_denials_;
   Names principals_;            // that have ACLs on the selected topics
   std::map<Acl, bool> chosen_;  // whether it may be created
+  size_t denials_ = 0;          // in chosen_
   AclChoice choice_;
 };
 

@@ -12,9 +12,14 @@
 // - If this cluster has topics of its own, no new ALLOW covers groups that the mirror does not select, or all
 //   transactional IDs.
 // - An ALLOW comes with every DENY that overlaps it. If such a DENY cannot be copied, the ALLOW is removed.
+// - No new DENY covers what this cluster owns, except where a copied ALLOW does. A pattern that would is narrowed to
+// the
+//   copies and to the ALLOWs that it limits.
 // - A copied DENY stays while it covers a promoted topic.
 // - No fault of one ACL, and no limit, keeps a revocation from being copied.
-// The controller adds the last rule: an ACL that was deleted here is not created again (metadata::FollowAcls).
+// The controller adds the last rules (metadata::FollowAcls): an ACL that was deleted here is not created again, and
+// only a source that has taken over from this cluster can remove the ACLs that this cluster has set on its own
+// resources.
 namespace millrace::mirror {
 
 using Names = std::set<std::string, std::less<>>;
@@ -28,6 +33,7 @@ struct AccessHere {
   Names copies{};
   Names promoted{};
   Names own_topics{};  // all that are no copies of this mirror, including the promoted ones
+  Names deleted{};     // other topics, whose records are still in the trash or among saved records
   Names groups{};      // of the source, that the mirror selects
   std::set<metadata::Acl> copied{};
   size_t room = metadata::kMirroredAccessMax;
@@ -36,6 +42,7 @@ struct AccessHere {
 struct AclChoice {
   std::vector<metadata::Acl> created{};  // see metadata::FollowAcls
   std::vector<metadata::Acl> kept{};
+  std::set<metadata::Acl> on_own_resources{};
   Names narrowed{};       // the copies that have got ACLs of their own in place of a pattern
   std::string problem{};  // why some are left out
 };

@@ -59,7 +59,8 @@ TEST_F(AccessRules, the_groups_and_transactions_of_a_cluster_with_topics_of_its_
   };
   using enum metadata::ResourceType;
   const Spec spec =
-      Spec::parse({{"bootstrap.servers", "old:9092"}, {"topics.pattern", "shop"}, {"groups.pattern", "shop.*"}})
+      Spec::parse(
+          {{"bootstrap.servers", "old:9092"}, {"topics.pattern", "shop"}, {"groups.pattern", "a, b|(web|shop).*"}})
           .value();
   const SourceAcls source{{allow("ann", "shop"), on(group, "*"), on(group, "shop>"), on(transactional_id, "*"),
                            on(transactional_id, "shop>")}};
@@ -72,6 +73,10 @@ TEST_F(AccessRules, the_groups_and_transactions_of_a_cluster_with_topics_of_its_
   EXPECT_THAT(choice.problem, HasSubstr("transactional IDs"));
   for (const ConfigValues& selection : {ConfigValues{{"groups.names", "shop"}},
                                         {{"groups.pattern", "shop|web"}},
+                                        {{"groups.pattern", "[^.]*"}},
+                                        {{"groups.pattern", "|shop|[^s].*|shop[^-].*"}},
+                                        {{"groups.pattern", "shop\\.*"}},
+                                        {{"groups.pattern", "shop$.*"}},
                                         {{"groups.pattern", ".*"}, {"groups.exclude", "shop-bank"}}}) {
     ConfigValues properties = selection;
     properties.insert({{"bootstrap.servers", "old:9092"}, {"topics.pattern", "shop"}});
@@ -89,6 +94,29 @@ TEST_F(AccessRules, the_schemas_and_saved_records_of_this_cluster_stay_closed) {
   EXPECT_THAT(choose_acls(spec, source, here_).created, IsEmpty());
   here_.copies.insert("_schemas");
   EXPECT_EQ(choose_acls(spec, source, here_).created.size(), 2U);
+}
+
+TEST_F(AccessRules, deleted_topics_of_this_cluster_stay_closed) {
+  const Spec spec = Spec::parse({{"bootstrap.servers", "old:9092"}, {"topics.pattern", ".*"}}).value();
+  here_.deleted = {"hr"};
+  const SourceAcls source{{allow("eve", "hr"), allow("eve", "h>"), allow("eve", "hr.diverged.7")}};
+  EXPECT_THAT(choose_acls(spec, source, here_).created, IsEmpty());
+}
+
+TEST_F(AccessRules, a_wide_denial_is_narrowed_to_the_copies_and_the_permissions_that_it_limits) {
+  const auto on_group = [](Acl acl) {
+    acl.type = metadata::ResourceType::group;
+    return acl;
+  };
+  const Spec spec =
+      Spec::parse({{"bootstrap.servers", "old:9092"}, {"topics.pattern", "shop"}, {"groups.pattern", "shop.*"}})
+          .value();
+  here_ = {.copies = {"shop"}, .own_topics = {"private"}};
+  const AclChoice choice =
+      choose_acls(spec, {{deny("*", "*"), on_group(deny("*", "*")), on_group(allow("ann", "shop>"))}}, here_);
+  EXPECT_THAT(choice.created,
+              UnorderedElementsAre(deny("*", "shop"), on_group(deny("*", "shop>")), on_group(allow("ann", "shop>"))));
+  EXPECT_THAT(choice.on_own_resources, UnorderedElementsAre(deny("*", "*"), on_group(deny("*", "*"))));
 }
 
 TEST_F(AccessRules, renaming_neither_makes_a_wildcard_nor_ends_a_denial_for_everyone) {
@@ -141,7 +169,7 @@ bool permits(const std::vector<Acl>& acls, const std::string& user, const std::s
   return is_allowed;
 }
 
-TEST_F(AccessRules, random_acls_permit_nothing_that_the_source_denies_and_nothing_on_other_topics) {
+TEST_F(AccessRules, random_acls_permit_nothing_that_the_source_denies_and_change_nothing_on_own_topics) {
   const std::vector<std::string> topics{"orders", "shop", "shop2", "other", "pay"},
       users{"ann", "bob", "*", "Group:all", "Group:dev"};
   const std::vector<std::string> names{"*", "o>", "or>", "orders", "sh>", "shop", "shop2", "other", "p>", "pay"};
@@ -163,6 +191,10 @@ TEST_F(AccessRules, random_acls_permit_nothing_that_the_source_denies_and_nothin
         const bool must = may && here_.copies.contains(topic) && choice.problem.empty();
         const bool does = permits(choice.created, user, topic);
         ASSERT_TRUE(does ? may : !must) << "round " << round << ": " << user << " on " << topic;
+        std::vector<Acl> with_own = choice.created;
+        with_own.push_back(allow(user, topic));
+        ASSERT_TRUE(!here_.own_topics.contains(topic) || permits(with_own, user, topic))
+            << "round " << round << ": " << user << " is locked out of " << topic;
       }
     }
   }
