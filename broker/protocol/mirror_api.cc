@@ -52,10 +52,11 @@ std::string open_ended_alternatives(std::string_view text) {
   std::string pattern;
   if (text.find("\\Q") != std::string_view::npos) return pattern;
   for (const std::string_view item : split_expression(text, ",")) {
-    for (const std::string_view part : split_expression(trim(item), "|")) {
-      // An assertion can depend on what follows.
+    for (std::string_view part : split_expression(trim(item), "|")) {
+      if (part.ends_with(".*$")) part.remove_suffix(1);
+      // Any other assertion can depend on what follows.
       const bool is_plain = std::ranges::none_of(std::array{"$", "\\z", "\\b", "\\B"}, [&](const char* mark) {
-        return item.find(mark) != std::string_view::npos;
+        return part.find(mark) != std::string_view::npos;
       });
       if (is_plain && part.ends_with(".*") && !part.ends_with("\\.*"))
         pattern.append(pattern.empty() ? "" : "|").append(part);

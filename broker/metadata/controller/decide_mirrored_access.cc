@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "broker/metadata/config/schemas_config.h"
 #include "broker/metadata/controller/mirror_decisions.h"
 #include "broker/metadata/state/controller_state.h"
 
@@ -135,6 +136,28 @@ Status add_change(Records& records, const ControllerState& state, const FollowQu
   next.quotas.assign(listed.begin(), listed.end());
   add_mirror(records, *mirror, std::move(next));
   return ok();
+}
+
+void release_own_acls(Records& records, const ClusterImage& image, const std::string& name) {
+  const Mirror* const mirror = find_mirror(image, name);
+  if (mirror == nullptr || mirror->acls.empty() || !image.acls || following_of(image, *mirror).has_copies) return;
+  std::set<std::string_view> own;
+  for (const auto& [topic_name, topic] : image.topics()) {
+    const MirroredTopic* const entry = find_mirrored(image, topic->id);
+    const bool is_shared = is_internal_topic(topic_name) || topic_name == kSchemasTopic;
+    if (!is_shared && (entry == nullptr || entry->mirror != name)) own.insert(topic_name);
+  }
+  Mirror next = *mirror;
+  std::erase_if(next.acls, [&](const Acl& acl) {
+    if (image.acls->all.find(acl) == nullptr) return false;
+    if (acl.name == "*") return !own.empty();
+    if (acl.type != ResourceType::topic) return !own.empty() && acl.is_prefix && !acl.allows;
+    const auto first = own.lower_bound(acl.name);
+    const bool covers_schemas = kSchemasTopic.starts_with(acl.name) && image.find_topic(kSchemasTopic) != nullptr;
+    return covers_schemas ||
+           (first != own.end() && (acl.is_prefix ? first->starts_with(acl.name) : *first == acl.name));
+  });
+  add_mirror(records, *mirror, std::move(next));
 }
 
 void release_mirrored_quotas(Records& records, const ClusterImage& image, const std::set<QuotaEntity>& changed) {

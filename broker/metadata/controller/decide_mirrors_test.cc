@@ -140,6 +140,20 @@ TEST_F(MirrorDecisions, a_source_that_claims_to_be_paired_cannot_remove_the_acls
   }
 }
 
+TEST_F(MirrorDecisions, a_mirror_gives_up_the_acls_of_own_topics_when_it_has_a_copy_again) {
+  EXPECT_EQ(change(SetMirror{"n", std::nullopt, Mirror{.name = "n"}}), "ok");
+  std::vector<Acl> acls;
+  for (const char* const name : {"*", "t", "u"}) {
+    acls.push_back({.name = name, .principal = "User:eve", .host = "*", .allows = false});
+    cluster_.state.apply(cluster_.image().applied.next(), AclRecord{acls.back(), true});
+  }
+  EXPECT_EQ(change(FollowAcls{.mirror = "n", .created = {}, .kept = acls, .is_paired = true}), "ok");
+  EXPECT_EQ(find_mirror(cluster_.image(), "n")->acls, acls);
+  EXPECT_EQ(change(FollowTopic{"n", "u", Uuid::from_random(5, 6), Uuid(), {LeaderEpoch{0}}, ConfigValues(), 3}), "ok");
+  EXPECT_EQ(change(FollowAcls{"n", {}}), "ok");
+  for (const Acl& acl : acls) EXPECT_EQ(cluster_.image().acls->all.find(acl) != nullptr, acl.name != "u") << acl.name;
+}
+
 TEST_F(MirrorDecisions, what_a_standby_has_made_of_a_pattern_does_not_outlive_it) {
   const Acl narrowed{.name = "shop", .principal = "User:a", .host = "*"};
   const auto revoked = [&] { return revoked_acls(cluster_.image(), *find_mirror(cluster_.image(), "m")); };

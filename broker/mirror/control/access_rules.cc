@@ -2,9 +2,10 @@
 
 #include <algorithm>
 #include <map>
+#include <tuple>
 
-#include "broker/base/ensure.h"
 #include "broker/metadata/config/schemas_config.h"
+#include "broker/metadata/image/cluster_image.h"
 
 namespace millrace::mirror {
 namespace {
@@ -84,17 +85,21 @@ class Chooser {
   }
 
   AclChoice run() {
+    parts_left_ = here_.room;
     for (const Acl& acl : source_.valid) {
       if (acl.allows && (here_.copied.contains(acl) || is_selected(acl))) take_permission(acl);
     }
-    Overlaps permissions;
+    keep_copied_parts();
     for (const auto& [acl, is_created] : chosen_) {
-      if (is_created || here_.copied.contains(acl)) permissions.add(acl);
+      if ((is_created || here_.copied.contains(acl)) && !here_.deleted.contains(acl)) permissions_.add(acl);
     }
+    parts_left_ = here_.room;
     for (const Acl& acl : source_.valid) {
-      if (!acl.allows && (here_.copied.contains(acl) || is_selected(acl) || permissions.has(acl)))
-        take_denial(acl, permissions);
+      if (!acl.allows && (here_.copied.contains(acl) || is_selected(acl) || permissions_.has(acl))) take_denial(acl);
     }
+    parts_left_ = here_.room;
+    for (const Acl& acl : wide_denials_) narrow(acl, here_.copies, /*is_created=*/true);
+    keep_copied_parts();
     for (const Acl& acl : here_.copied) {
       if (!acl.allows && acl.type == ResourceType::topic && covers_one(acl, here_.promoted)) choose(acl, false);
     }
@@ -133,68 +138,99 @@ class Chooser {
 
   // A denial must not lock users out of what this cluster owns. It is needed only for the copies, and where it limits a
   // copied permission.
-  void take_denial(const Acl& acl, const Overlaps& permissions) {
-    const std::vector<const Resources*> limited = permissions.of_same_users(acl);
+  void take_denial(const Acl& acl) {
+    const std::vector<const Resources*> limited = permissions_.of_same_users(acl);
     const auto needs_all = [&](const Resources* others) {
       return others->include(acl) || (!is_pattern(acl) && others->literals.contains(acl.name));
     };
     const bool is_whole = here_.copied.contains(acl) || !may_cover_own(acl) || std::ranges::any_of(limited, needs_all);
     choose(acl, is_whole);
     if (is_whole || !is_pattern(acl)) return;
-    if (acl.type == ResourceType::topic) narrow(acl, here_.copies, /*is_created=*/true);
+    if (acl.type == ResourceType::topic) wide_denials_.push_back(acl);
     for (const Resources* const others : limited) {
-      narrow(acl, others->literals, /*is_created=*/true);
-      narrow(acl, others->prefixes, /*is_created=*/true, /*are_prefixes=*/true);
+      if (!narrow(acl, others->literals, /*is_created=*/true) ||
+          !narrow(acl, others->prefixes, /*is_created=*/true, /*are_prefixes=*/true))
+        missing_denials_.add(acl);
     }
   }
 
-  void choose(const Acl& acl, bool is_created) {
-    const auto [at, is_new] = chosen_.emplace(acl, false);
-    at->second = at->second || is_created;
-    if (is_new && !acl.allows) ++denials_;
-  }
+  void choose(const Acl& acl, bool is_created) { chosen_[acl] = chosen_[acl] || is_created; }
 
   bool may_cover_own(const Acl& acl) const {
     if (acl.type == ResourceType::topic) {
-      // The wildcard covers the registry's topic at the source as well.
+      // The wildcard covers the internal topics and the registry's at the source as well.
       const std::string schemas(metadata::kSchemasTopic);
       if (!stem_of(acl).empty() && covers(acl, schemas) && !here_.copies.contains(schemas)) return true;
+      for (const std::string_view internal : {metadata::kOffsetsTopic, metadata::kTransactionsTopic}) {
+        if (acl.is_prefix && internal.starts_with(acl.name)) return true;
+      }
       // An ACL with the exact name of saved records opens them.
       for (auto from = acl::topic_of_saved(acl.name); from && !acl.is_prefix; from = acl::topic_of_saved(*from)) {
-        if (here_.deleted.contains(*from)) return true;
         if (here_.own_topics.contains(*from) && !here_.promoted.contains(*from)) return true;
       }
-      return covers_one(acl, here_.own_topics) || (acl.allows && covers_one(acl, here_.deleted));
+      return covers_one(acl, here_.own_topics);
     }
     // The controller knows neither the groups nor the transactional IDs that belong to this cluster's own topics.
     if (!is_pattern(acl) || here_.own_topics.size() <= here_.promoted.size()) return false;
     return acl.type == ResourceType::group ? !spec_.groups.has_all_with(stem_of(acl)) : stem_of(acl).empty();
   }
 
-  void narrow(const Acl& pattern, const Names& names, bool is_created, bool are_prefixes = false) {
+  // Returns false if there is no room for all parts.
+  bool narrow(const Acl& pattern, const Names& names, bool is_created, bool are_prefixes = false) {
     for (auto at = names.lower_bound(stem_of(pattern)); at != names.end() && covers(pattern, *at); ++at) {
-      // fit_into_room() reports it, and keeps no permission if the denials alone are too many.
-      if (pattern.allows ? chosen_.size() > source_.valid.size() + here_.room : denials_ > here_.room) return;
       Acl part = pattern;
       part.is_prefix = are_prefixes;
       part.name = *at;
+      if (!chosen_.contains(part) && parts_left_ == 0) {
+        part.is_prefix = true;
+        part.name = stem_of(pattern);
+        unfinished_.insert(std::move(part));
+        note_lack_of_room();
+        return false;
+      }
+      if (!chosen_.contains(part)) --parts_left_;
       choose(part, is_created);
       if (is_created && pattern.allows) choice_.narrowed.insert(*at);
     }
+    return true;
   }
 
-  // Denials come first, and then what has been copied already.
-  void fit_into_room() {
-    std::vector<std::pair<Acl, bool>> all(chosen_.begin(), chosen_.end());
-    std::ranges::stable_sort(all, {}, [&](const auto& one) {
-      return std::tuple(one.first.allows, !here_.copied.contains(one.first), !one.second);
-    });
-    if (all.size() > here_.room) {
-      choice_.problem = "some are left out, because there is room for only " + std::to_string(here_.room) + " ACLs";
-      ENSURE(all[here_.room].first.allows || here_.room == 0 || !all[here_.room - 1].first.allows);
-      all.resize(here_.room);
+  // A lack of room must not look like a revocation.
+  void keep_copied_parts() {
+    if (unfinished_.empty()) return;
+    for (const Acl& acl : here_.copied) {
+      Acl pattern = acl;
+      pattern.is_prefix = true;
+      while (!unfinished_.contains(pattern) && !pattern.name.empty()) pattern.name.pop_back();
+      if (unfinished_.contains(pattern) && (!acl.allows || !invalid_denials_.has(acl))) choose(acl, false);
     }
-    for (auto& [acl, is_created] : all) {
+    unfinished_.clear();
+  }
+
+  void note_lack_of_room() {
+    choice_.problem = "some are left out, because there is room for only " + std::to_string(here_.room) + " ACLs";
+  }
+
+  // What has been copied keeps its place, so that one team's new ACLs do not displace those of another.
+  enum class Need : uint8_t { copied, limiting_denial, permission, other_denial, none };
+  Need need_of(const Acl& acl, bool is_created) const {
+    if (here_.copied.contains(acl)) return Need::copied;
+    if (!is_created) return Need::none;
+    if (acl.allows) return Need::permission;
+    return permissions_.has(acl) ? Need::limiting_denial : Need::other_denial;
+  }
+
+  void fit_into_room() {
+    std::vector<std::tuple<Need, Acl, bool /*is_created*/>> all;
+    for (const auto& [acl, is_created] : chosen_) all.emplace_back(need_of(acl, is_created), acl, is_created);
+    std::ranges::stable_sort(all, {}, [](const auto& one) { return std::get<Need>(one); });
+    for (; all.size() > here_.room; all.pop_back()) {
+      const auto& [need, acl, is_created] = all.back();
+      if (need != Need::none) note_lack_of_room();
+      if (!acl.allows && need <= Need::limiting_denial) missing_denials_.add(acl);
+    }
+    for (auto& [need, acl, is_created] : all) {
+      if (acl.allows && missing_denials_.has(acl)) continue;
       if (may_cover_own(acl)) choice_.on_own_resources.insert(acl);
       (is_created ? choice_.created : choice_.kept).push_back(std::move(acl));
     }
@@ -204,9 +240,13 @@ class Chooser {
   const SourceAcls& source_;
   const AccessHere& here_;
   Overlaps invalid_denials_;
-  Names principals_;            // that have ACLs on the selected topics
-  std::map<Acl, bool> chosen_;  // whether it may be created
-  size_t denials_ = 0;          // in chosen_
+  Names principals_;               // that have ACLs on the selected topics
+  std::map<Acl, bool> chosen_;     // whether it may be created
+  Overlaps permissions_;           // those that will exist
+  Overlaps missing_denials_;       // that limit a permission, and have no room
+  std::vector<Acl> wide_denials_;  // of topics
+  size_t parts_left_ = 0;          // that narrow() may add
+  std::set<Acl> unfinished_;       // the patterns that it has cut short, as prefixes
   AclChoice choice_;
 };
 

@@ -13,13 +13,11 @@
 //   transactional IDs.
 // - An ALLOW comes with every DENY that overlaps it. If such a DENY cannot be copied, the ALLOW is removed.
 // - No new DENY covers what this cluster owns, except where a copied ALLOW does. A pattern that would is narrowed to
-// the
-//   copies and to the ALLOWs that it limits.
+//   the copies and to the ALLOWs that it limits.
 // - A copied DENY stays while it covers a promoted topic.
-// - No fault of one ACL, and no limit, keeps a revocation from being copied.
-// The controller adds the last rules (metadata::FollowAcls): an ACL that was deleted here is not created again, and
-// only a source that has taken over from this cluster can remove the ACLs that this cluster has set on its own
-// resources.
+// - No fault of one ACL, and no limit, keeps a revocation from being copied. New ACLs never displace copied ones.
+// The controller adds two rules (metadata::FollowAcls). An ACL that was deleted here is not created again. Only a
+// source that has taken over from this cluster can remove the ACLs that this cluster has set on its own resources.
 namespace millrace::mirror {
 
 using Names = std::set<std::string, std::less<>>;
@@ -33,9 +31,9 @@ struct AccessHere {
   Names copies{};
   Names promoted{};
   Names own_topics{};  // all that are no copies of this mirror, including the promoted ones
-  Names deleted{};     // other topics, whose records are still in the trash or among saved records
   Names groups{};      // of the source, that the mirror selects
   std::set<metadata::Acl> copied{};
+  std::set<metadata::Acl> deleted{};  // those of `copied` that do not exist
   size_t room = metadata::kMirroredAccessMax;
 };
 

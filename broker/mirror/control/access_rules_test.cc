@@ -1,5 +1,6 @@
 #include "broker/mirror/control/access_rules.h"
 
+#include <algorithm>
 #include <random>
 
 #include <gmock/gmock.h>
@@ -60,7 +61,7 @@ TEST_F(AccessRules, the_groups_and_transactions_of_a_cluster_with_topics_of_its_
   using enum metadata::ResourceType;
   const Spec spec =
       Spec::parse(
-          {{"bootstrap.servers", "old:9092"}, {"topics.pattern", "shop"}, {"groups.pattern", "a, b|(web|shop).*"}})
+          {{"bootstrap.servers", "old:9092"}, {"topics.pattern", "shop"}, {"groups.pattern", "a, b|^(web|shop).*$"}})
           .value();
   const SourceAcls source{{allow("ann", "shop"), on(group, "*"), on(group, "shop>"), on(transactional_id, "*"),
                            on(transactional_id, "shop>")}};
@@ -93,14 +94,14 @@ TEST_F(AccessRules, the_schemas_and_saved_records_of_this_cluster_stay_closed) {
   here_.own_topics = {"private"};
   EXPECT_THAT(choose_acls(spec, source, here_).created, IsEmpty());
   here_.copies.insert("_schemas");
-  EXPECT_EQ(choose_acls(spec, source, here_).created.size(), 2U);
+  EXPECT_THAT(choose_acls(spec, source, here_).created, UnorderedElementsAre(allow("registry", "_schemas")));
 }
 
-TEST_F(AccessRules, deleted_topics_of_this_cluster_stay_closed) {
-  const Spec spec = Spec::parse({{"bootstrap.servers", "old:9092"}, {"topics.pattern", ".*"}}).value();
-  here_.deleted = {"hr"};
-  const SourceAcls source{{allow("eve", "hr"), allow("eve", "h>"), allow("eve", "hr.diverged.7")}};
-  EXPECT_THAT(choose_acls(spec, source, here_).created, IsEmpty());
+TEST_F(AccessRules, a_permission_that_was_deleted_here_lets_no_denial_in) {
+  here_.own_topics = {"private"};
+  here_.copied = here_.deleted = {allow("ann", "*")};
+  EXPECT_THAT(choose({{allow("ann", "*"), deny("*", "*")}}).created,
+              UnorderedElementsAre(deny("*", "orders"), deny("*", "shop")));
 }
 
 TEST_F(AccessRules, a_wide_denial_is_narrowed_to_the_copies_and_the_permissions_that_it_limits) {
@@ -149,12 +150,16 @@ TEST_F(AccessRules, an_invalid_denial_removes_only_the_permissions_that_it_limit
   EXPECT_THAT(choice.problem, HasSubstr("User:ann"));
 }
 
-TEST_F(AccessRules, at_the_limit_denials_come_first_and_new_permissions_last) {
+TEST_F(AccessRules, at_the_limit_a_permission_yields_only_to_a_denial_that_limits_it) {
   here_.room = 2;
   here_.copied = {allow("bob", "orders")};
-  const AclChoice choice = choose({{allow("ann", "orders"), allow("bob", "orders"), deny("eve", "orders")}});
-  EXPECT_THAT(choice.created, UnorderedElementsAre(allow("bob", "orders"), deny("eve", "orders")));
+  const AclChoice choice =
+      choose({{allow("ann", "orders"), allow("bob", "orders"), deny("eve", "orders"), deny("eve", "shop")}});
+  EXPECT_THAT(choice.created, UnorderedElementsAre(allow("ann", "orders"), allow("bob", "orders")));
   EXPECT_THAT(choice.problem, HasSubstr("only 2"));
+  here_.copied.insert(allow("ann", "orders"));
+  EXPECT_THAT(choose({{allow("ann", "orders"), allow("bob", "orders"), deny("ann", "o>")}}).created,
+              UnorderedElementsAre(allow("bob", "orders")));
 }
 
 bool permits(const std::vector<Acl>& acls, const std::string& user, const std::string& topic) {
@@ -184,7 +189,23 @@ TEST_F(AccessRules, random_acls_permit_nothing_that_the_source_denies_and_change
     }
     here_.own_topics = random() % 2 == 0 ? Names{} : Names{topics[2 + random() % 3]};
     here_.room = random() % 4 == 0 ? random() % 5 : 100;
-    const AclChoice choice = choose(source);
+    here_.copied = {};
+    // Some of the ACLs have been copied before.
+    const AclChoice first = choose({{source.valid.begin(), source.valid.begin() + std::ssize(source.valid) / 2}});
+    here_.copied = {first.created.begin(), first.created.end()};
+    AclChoice choice = choose(source);
+    std::erase_if(choice.kept, [&](const Acl& acl) { return !here_.copied.contains(acl); });
+    choice.created.insert(choice.created.end(), choice.kept.begin(), choice.kept.end());
+    ASSERT_LE(choice.created.size(), here_.room);
+    for (const Acl& acl : here_.copied) {
+      const auto is_limit = [&](const Acl& other) {
+        return !other.allows && (other.name == "*" || acl.name == "*" || other.name.starts_with(acl.name) ||
+                                 acl.name.starts_with(other.name));
+      };
+      if (acl.allows && source.invalid_denials.empty() && std::ranges::none_of(all, is_limit)) {
+        ASSERT_EQ(std::ranges::count(choice.created, acl), 1) << "round " << round << " has displaced " << acl.name;
+      }
+    }
     for (const std::string& topic : topics) {
       for (const char* const user : {"ann", "bob"}) {
         const bool may = permits(all, user, topic) && !here_.own_topics.contains(topic);

@@ -4,7 +4,6 @@
 
 #include "broker/metadata/config/schemas_config.h"
 #include "broker/metadata/image/quota_entities.h"
-#include "broker/metadata/image/recovery.h"
 #include "broker/metadata/image/topic_name.h"
 #include "broker/mirror/control/access_rules.h"
 #include "broker/mirror/control/tasks.h"
@@ -46,26 +45,21 @@ Task<Result<SourceAcls>> read_acls(Source& source) {
 AccessHere access_here(const Watch& watch, const Spec& spec, const metadata::ClusterImage& image,
                        const Mirror& mirror) {
   AccessHere here{.copied = {mirror.acls.begin(), mirror.acls.end()}};
-  const auto note_deleted = [&](const std::string& name) {
-    if (image.find_topic(name) == nullptr) here.deleted.insert(name);
-  };
-  for (const auto& each : recovery_of(image).trash) note_deleted(each.second->name);
   for (const auto& [name, topic] : image.topics()) {
     const MirroredTopic* const entry = find_mirrored(image, topic->id);
     const bool is_of_mirror = entry != nullptr && entry->mirror == mirror.name;
     // The patterns cover the first two at the source as well, and the authorizer protects the third like its topic.
     if (!is_of_mirror && (metadata::is_internal_topic(name) || name == metadata::kSchemasTopic)) continue;
-    if (auto from = acl::topic_of_saved(name)) {
-      while (acl::topic_of_saved(*from)) from = acl::topic_of_saved(*from);
-      note_deleted(std::string(*from));
-      continue;
-    }
+    if (acl::topic_of_saved(name)) continue;
     const bool is_copy = is_of_mirror && entry->role() == metadata::MirrorRole::copy;
     (is_copy ? here.copies : here.own_topics).insert(name);
     if (is_of_mirror && !is_copy) here.promoted.insert(name);
   }
   for (const auto& each : watch.groups) {
     if (spec.has_group(each.first)) here.groups.insert(each.first);
+  }
+  for (const Acl& acl : mirror.acls) {
+    if (!image.acls || image.acls->all.find(acl) == nullptr) here.deleted.insert(acl);
   }
   size_t others = 0;
   if (image.acls) {
@@ -89,7 +83,6 @@ Task<Status> follow_acls(Watch& watch, Source& source) {
   const Spec& spec = source.access().spec;
   AclChoice choice = choose_acls(spec, acls, access_here(watch, spec, *image, *mirror));
   metadata::FollowAcls command{watch.name, std::move(choice.created), std::move(choice.kept), {}, !mirrors.empty()};
-  command.on_own_resources = std::move(choice.on_own_resources);
   for (const Response::MirrorStatus& back : mirrors) {
     for (const Response::TopicStatus& topic : back.topics) {
       if (topic.state != protocol::mirror_state::kSkipped) command.copied_by_source.insert(topic.name);
