@@ -214,6 +214,20 @@ class Access(PairTest):
         back("promote", "--wait")
         self.assertEqual(resources(east), {"*", new})
 
+    def test_the_source_opens_its_own_deleted_copies_but_not_the_trash_of_the_other_cluster(self) -> None:
+        east, west, forth, _ = self.pair("--acls", east=secured(), west=secured())
+        west.delete(west.create(own := f"{self.name}-own"))
+        forth.copies(copy := east.create(f"{self.name}-copy"))
+        for side in (east, west):
+            side.delete(copy)
+        forth.copies(east.create(own))
+        allow(east, acl("eve", "ALL", "TOPIC", own), acl("ann", "ALL", "TOPIC", copy, prefixed=True))
+        wait(lambda: principals(west), "the ACL is copied")
+        self.assertEqual(principals(west), {"User:ann"})
+        wait(lambda: "topic purge" in str(forth.status()["problems"]), "the mirror names the remedy")
+        west.command("topic", "purge", own)
+        wait(lambda: principals(west) == {"User:ann", "User:eve"}, "the other ACL is copied")
+
     def test_a_common_quota_follows_the_new_primary_and_a_different_one_stays(self) -> None:
         def limit(side: Side, user: str, rate: float) -> None:
             with Admin(side.bootstrap) as admin:

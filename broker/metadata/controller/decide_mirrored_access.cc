@@ -5,6 +5,7 @@
 
 #include "broker/metadata/config/schemas_config.h"
 #include "broker/metadata/controller/mirror_decisions.h"
+#include "broker/metadata/image/recovery.h"
 #include "broker/metadata/state/controller_state.h"
 
 namespace millrace::metadata {
@@ -146,6 +147,9 @@ void release_own_acls(Records& records, const ClusterImage& image, const std::st
     const MirroredTopic* const entry = find_mirrored(image, topic->id);
     const bool is_shared = is_internal_topic(topic_name) || topic_name == kSchemasTopic;
     if (!is_shared && (entry == nullptr || entry->mirror != name)) own.insert(topic_name);
+  }
+  for (const auto& [id, topic] : recovery_of(image).trash) {
+    if (!topic->config.contains(kCopyId)) own.insert(topic->name);
   }
   Mirror next = *mirror;
   std::erase_if(next.acls, [&](const Acl& acl) {

@@ -151,6 +151,7 @@ TEST_F(MirrorDecisions, a_mirror_gives_up_the_acls_of_own_topics_when_it_has_a_c
   EXPECT_EQ(find_mirror(cluster_.image(), "n")->acls, acls);
   EXPECT_EQ(change(FollowTopic{"n", "u", Uuid::from_random(5, 6), Uuid(), {LeaderEpoch{0}}, ConfigValues(), 3}), "ok");
   EXPECT_EQ(change(FollowAcls{"n", {}}), "ok");
+  ASSERT_TRUE(cluster_.image().acls);
   for (const Acl& acl : acls) EXPECT_EQ(cluster_.image().acls->all.find(acl) != nullptr, acl.name != "u") << acl.name;
 }
 

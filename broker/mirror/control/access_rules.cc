@@ -123,7 +123,12 @@ class Chooser {
           "permissions of " + acl.principal + " are left out, because a denial that limits them is not valid here";
       return;
     }
-    const bool is_too_wide = may_cover_own(acl);
+    const bool is_too_wide = may_cover_own(acl) || covers_trash(acl);
+    if (covers_trash(acl) && !here_.copied.contains(acl)) {
+      choice_.problem = "a permission of " + acl.principal +
+                        " is narrowed or left out, because it covers the deleted topic " +
+                        *here_.trashed.lower_bound(stem_of(acl)) + "; remove that with `millrace topic purge`";
+    }
     choose(acl, !is_too_wide);
     if (!is_too_wide || !is_pattern(acl) || here_.copied.contains(acl)) return;
     if (acl.type == ResourceType::topic) {
@@ -156,6 +161,8 @@ class Chooser {
 
   void choose(const Acl& acl, bool is_created) { chosen_[acl] = chosen_[acl] || is_created; }
 
+  bool covers_trash(const Acl& acl) const { return acl.type == ResourceType::topic && covers_one(acl, here_.trashed); }
+
   bool may_cover_own(const Acl& acl) const {
     if (acl.type == ResourceType::topic) {
       // The wildcard covers the internal topics and the registry's at the source as well.
@@ -178,6 +185,7 @@ class Chooser {
   // Returns false if there is no room for all parts.
   bool narrow(const Acl& pattern, const Names& names, bool is_created, bool are_prefixes = false) {
     for (auto at = names.lower_bound(stem_of(pattern)); at != names.end() && covers(pattern, *at); ++at) {
+      if (pattern.allows && here_.trashed.contains(*at) && is_created) continue;
       Acl part = pattern;
       part.is_prefix = are_prefixes;
       part.name = *at;
@@ -231,7 +239,7 @@ class Chooser {
     }
     for (auto& [need, acl, is_created] : all) {
       if (acl.allows && missing_denials_.has(acl)) continue;
-      if (may_cover_own(acl)) choice_.on_own_resources.insert(acl);
+      if (may_cover_own(acl) || covers_trash(acl)) choice_.on_own_resources.insert(acl);
       (is_created ? choice_.created : choice_.kept).push_back(std::move(acl));
     }
   }

@@ -8,7 +8,8 @@
 #include "broker/mirror/spec.h"
 
 // Chooses the ACLs of the source that a mirror copies. Pure. Nobody gains access through a mirror:
-// - No new ALLOW covers a topic that this cluster owns. A pattern that would is copied as one ACL for each copy.
+// - No new ALLOW covers a topic that this cluster owns, even in the trash. A pattern that would is copied as one ACL
+//   for each copy.
 // - If this cluster has topics of its own, no new ALLOW covers groups that the mirror does not select, or all
 //   transactional IDs.
 // - An ALLOW comes with every DENY that overlaps it. If such a DENY cannot be copied, the ALLOW is removed.
@@ -31,6 +32,7 @@ struct AccessHere {
   Names copies{};
   Names promoted{};
   Names own_topics{};  // all that are no copies of this mirror, including the promoted ones
+  Names trashed{};     // this cluster's own deleted topics, which a permission on their name would open
   Names groups{};      // of the source, that the mirror selects
   std::set<metadata::Acl> copied{};
   std::set<metadata::Acl> deleted{};  // those of `copied` that do not exist

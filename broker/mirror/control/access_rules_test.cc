@@ -97,6 +97,14 @@ TEST_F(AccessRules, the_schemas_and_saved_records_of_this_cluster_stay_closed) {
   EXPECT_THAT(choose_acls(spec, source, here_).created, UnorderedElementsAre(allow("registry", "_schemas")));
 }
 
+TEST_F(AccessRules, the_trash_of_this_cluster_stays_closed_also_if_a_copy_has_the_same_name) {
+  here_.trashed = {"shop"};
+  const AclChoice choice = choose({{allow("ann", "*"), allow("bob", "shop"), deny("eve", "shop")}});
+  EXPECT_THAT(choice.created, UnorderedElementsAre(allow("ann", "orders"), deny("eve", "shop")));
+  EXPECT_TRUE(choice.on_own_resources.contains(deny("eve", "shop")));
+  EXPECT_THAT(choice.problem, HasSubstr("deleted topic shop"));
+}
+
 TEST_F(AccessRules, a_permission_that_was_deleted_here_lets_no_denial_in) {
   here_.own_topics = {"private"};
   here_.copied = here_.deleted = {allow("ann", "*")};

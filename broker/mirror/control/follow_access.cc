@@ -4,6 +4,7 @@
 
 #include "broker/metadata/config/schemas_config.h"
 #include "broker/metadata/image/quota_entities.h"
+#include "broker/metadata/image/recovery.h"
 #include "broker/metadata/image/topic_name.h"
 #include "broker/mirror/control/access_rules.h"
 #include "broker/mirror/control/tasks.h"
@@ -42,9 +43,24 @@ Task<Result<SourceAcls>> read_acls(Source& source) {
   co_return acls;
 }
 
+// Leaves out the deleted copies. A source that has taken over from this cluster is its administrator anyway.
+Names own_trash(const metadata::ClusterImage& image, const Mirror& mirror) {
+  const auto was_told = [](const MirroredTopic* entry) { return entry->told_at > Offset{0}; };
+  Names names;
+  if (std::ranges::any_of(topics_of(image, mirror.name), was_told)) return names;
+  for (const auto& [id, topic] : recovery_of(image).trash) {
+    const MirroredTopic* const entry = find_mirrored(image, id);
+    const bool was_copy =
+        entry != nullptr ? entry->mirror == mirror.name && entry->role() == metadata::MirrorRole::copy
+                         : topic->config.contains(metadata::kCopyId) && !topic->config.contains(metadata::kFirstEpoch);
+    if (!was_copy && topic->successor.is_zero()) names.insert(topic->name);
+  }
+  return names;
+}
+
 AccessHere access_here(const Watch& watch, const Spec& spec, const metadata::ClusterImage& image,
                        const Mirror& mirror) {
-  AccessHere here{.copied = {mirror.acls.begin(), mirror.acls.end()}};
+  AccessHere here{.trashed = own_trash(image, mirror), .copied = {mirror.acls.begin(), mirror.acls.end()}};
   for (const auto& [name, topic] : image.topics()) {
     const MirroredTopic* const entry = find_mirrored(image, topic->id);
     const bool is_of_mirror = entry != nullptr && entry->mirror == mirror.name;
