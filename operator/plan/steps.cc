@@ -69,6 +69,7 @@ bool is_independent(const Step& step) {
   const auto* const applied = std::get_if<ApplyObject>(&step);
   if (const auto* const config = std::get_if<AlterBrokerConfig>(&step))
     return config->changes.contains(desired::kDemotedProperty);
+  if (const auto* const mark = std::get_if<MarkClaim>(&step)) return !mark->changes_empty_handed;
   if (applied == nullptr)
     return std::holds_alternative<GrowClaim>(step) || std::holds_alternative<DeleteClaim>(step) ||
            std::holds_alternative<ReturnLeaderships>(step);

@@ -87,8 +87,12 @@ struct ReplaceSet {  // recreates the StatefulSet and keeps its pods
   kube::Object set;
   std::string uid;  // of the old StatefulSet
 };
-struct MarkClaim {  // writes the claim's annotations and owner
+// Writes the claim's annotations and owner. Invariant: nothing is deleted or reused because a mark has failed. Later
+// steps therefore wait for a change of annotation kEmptyHanded, which permits the deletion of the claim. They rely on
+// no other mark.
+struct MarkClaim {
   kube::Object claim;
+  bool changes_empty_handed = false;
 };
 struct DeleteClaim {
   std::string name;
@@ -148,8 +152,8 @@ using Step =
 std::string to_string(const Step& step);
 bool is_disruptive(const Step& step);
 // Whether all other steps are right without this one, which Kubernetes may refuse for good: a Service, a route, a
-// PodMonitor, a PodDisruptionBudget, the growth or deletion of a claim, an election, a demotion. A broker must not
-// start before its configuration and its NetworkPolicy are there.
+// PodMonitor, a PodDisruptionBudget, the growth or deletion of a claim, most marks of a claim, an election, a demotion.
+// A broker must not start before its configuration and its NetworkPolicy are there.
 bool is_independent(const Step& step);
 
 }  // namespace millrace::plan

@@ -2,6 +2,7 @@
 
 #include "operator/controller/execute/execute.h"
 #include "operator/controller/kinds/reconciler_test_support.h"
+#include "operator/controller/kinds/volumes_test_support.h"
 
 namespace millrace::controller {
 namespace {
@@ -345,6 +346,30 @@ TEST_F(ReconcilerOfThree, a_service_that_kubernetes_refuses_delays_no_broker) {
   EXPECT_FALSE(store_->get(service.key()).has_value()) << "brokers need their configuration first";
   EXPECT_FALSE(apply_both(service, config).has_value()) << "the error is reported";
   EXPECT_TRUE(store_->get(config.key()).has_value());
+}
+
+TEST_F(ReconcilerOfThree, a_claim_that_the_operator_may_not_mark_holds_up_neither_other_claims_nor_a_restart) {
+  apply(cluster("{replicas: 3}"));
+  settle();
+  const kube::Object orders = all("KafkaCluster").at(0);
+  Json owned = claim_object(0, "v0").json();
+  owned["metadata"]["ownerReferences"] = Json::array(
+      {{{"apiVersion", "millrace.dev/v1alpha1"}, {"kind", "KafkaCluster"}, {"name", "orders"}, {"uid", orders.uid()}}});
+  for (const kube::Object& claim : {kube::Object(owned), claim_object(1, "v1"), claim_object(2, "v2")})
+    ASSERT_TRUE(store_->create(claim));
+  as_stored_ = [](const kube::Object& object) -> Result<kube::Object> {
+    if (object.kind() != "PersistentVolumeClaim" || object.name().ends_with("-2")) return object;
+    return Error{Errc::permission_denied, "it lacks the operator's labels"};
+  };
+  apply(cluster("{replicas: 3, config: {auto.create.topics.enable: false}}"));
+  for (int round = 0; round < 20; ++round) {
+    EXPECT_FALSE(reconciler_->reconcile(orders.key()));
+    run_pods();
+  }
+  EXPECT_EQ(pods_made_, 6);
+  EXPECT_NE(all("PersistentVolumeClaim").at(2).annotation(desired::kClusterIdAnnotation), "");
+  const std::string blocked = all("KafkaCluster").at(0).at({"status", "rollout", "blockedBy"}).dump();
+  EXPECT_NE(blocked.find("it lacks the operator's labels"), std::string::npos) << blocked;
 }
 
 }  // namespace

@@ -98,6 +98,12 @@ void finish_replacement(const api::KafkaCluster& now, const PodFacts& pod, const
   const metadata::BrokerReport* const broker = observed.kafka.find(pod.ordinal);
   const bool is_stopping = !observed.kafka.is_certain() || (broker != nullptr && !broker->fenced);
   if (is_stopping && ready_count(observed.pods) >= now.replicas - 1) return;
+  // A mark changes the version that DeleteClaim requires, so the broker would start again with its old volume.
+  const auto marks_it = [&](const Step& step) {
+    const auto* const mark = std::get_if<MarkClaim>(&step);
+    return mark != nullptr && mark->claim.name() == claim.name;
+  };
+  if (std::ranges::any_of(plan.steps, marks_it)) return;
   const std::string why = claim.replace_attempts.ends_with(attempt_of(now, pod))
                               ? why_volume_is_needed(pod.ordinal, now.replicas, observed)
                               : "spec.storage has changed";

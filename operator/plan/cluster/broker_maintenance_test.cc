@@ -77,6 +77,16 @@ TEST_F(BrokerMaintenance, a_claim_is_deleted_only_after_its_broker_has_stopped) 
   EXPECT_EQ(steps(), (Words{"delete claim data-1", kStarts[0]}));
 }
 
+TEST_F(BrokerMaintenance, a_replacement_waits_for_the_mark_of_its_own_claim_but_not_for_that_of_another) {
+  seen_.claims[1].is_to_be_replaced = true;
+  seen_.claims[1].replace_attempts = "p1/1Gi/";
+  stop_broker_1();
+  seen_.claims[0].has_log = false;
+  EXPECT_EQ(steps(), (Words{"mark claim data-0", "delete claim data-1", kStarts[0]}));
+  seen_.claims[1].has_log = false;
+  EXPECT_EQ(steps(), (Words{"mark claim data-0", "mark claim data-1"})) << "the deletion is for the claim's version";
+}
+
 TEST_F(BrokerMaintenance, a_broker_keeps_a_volume_that_turns_out_to_be_needed) {
   seen_.claims[1].is_to_be_replaced = true;
   seen_.claims[1].replace_attempts = "p1/1Gi/";

@@ -241,6 +241,23 @@ TEST_F(ClusterScale, claims_go_with_their_broker_when_they_are_to) {
   EXPECT_EQ(steps(), Words{});
 }
 
+TEST_F(ClusterScale, later_steps_wait_only_for_a_mark_that_decides_whether_a_claim_may_be_deleted) {
+  have(3, 3);
+  spec()["storage"]["deleteClaim"] = true;
+  const auto is_awaited = [&] {
+    const Step first = plan().steps.at(0);
+    EXPECT_TRUE(std::holds_alternative<MarkClaim>(first)) << to_string(first);
+    return !is_independent(first);
+  };
+  seen_.claims = {{.name = "data-orders-kafka-2", .uid = "u2", .ordinal = 2, .size = "1Gi", .cluster_id = "c1"}};
+  EXPECT_FALSE(is_awaited());
+  seen_.claims[0].is_empty_handed = true;
+  EXPECT_TRUE(is_awaited()) << "its broker is back, and would get data";
+  seen_.claims = {{.name = "data-orders-kafka-3", .uid = "u3", .ordinal = 3, .cluster_id = "c1"}};
+  seen_.kafka.brokers.push_back({.id = BrokerId{3}, .decommission = metadata::DecommissionProgress{}});
+  EXPECT_TRUE(is_awaited()) << "only the registration shows that its broker has handed off all data";
+}
+
 TEST_F(ClusterScale, brokers_stay_whose_data_would_fill_the_disks_of_the_others) {
   have(4, 2);
   seen_.widest = WidestTopic{"payments", 2};

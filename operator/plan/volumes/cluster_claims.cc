@@ -15,15 +15,15 @@ namespace {
 
 using kube::Json;
 
-// The step that gives a claim the cluster id, the annotations and the owner that `claim` has.
-MarkClaim marked(const api::KafkaCluster& cluster, const ClaimFacts& claim) {
+// The step that gives a claim the cluster id, the annotations and the owner that `claim` has, except for kEmptyHanded.
+MarkClaim marked(const api::KafkaCluster& cluster, const ClaimFacts& claim, bool is_empty_handed) {
   Json metadata{{"name", claim.name},
                 {"namespace", cluster.name_space},
                 {"uid", claim.uid},  // excludes a later claim of this name
                 {"annotations", {{std::string(desired::kClusterIdAnnotation), claim.cluster_id}}}};
   Json& annotations = metadata["annotations"];
   if (claim.has_log) annotations[std::string(desired::kHasLog)] = "exists";
-  if (claim.is_empty_handed) annotations[std::string(desired::kEmptyHanded)] = "true";
+  if (is_empty_handed) annotations[std::string(desired::kEmptyHanded)] = "true";
   if (claim.is_owned) {
     metadata["ownerReferences"] = Json::array({{{"apiVersion", "millrace.dev/v1alpha1"},
                                                 {"kind", "KafkaCluster"},
@@ -31,7 +31,8 @@ MarkClaim marked(const api::KafkaCluster& cluster, const ClaimFacts& claim) {
                                                 {"uid", cluster.uid}}});
   }
   return {
-      kube::Object(Json{{"apiVersion", "v1"}, {"kind", "PersistentVolumeClaim"}, {"metadata", std::move(metadata)}})};
+      kube::Object(Json{{"apiVersion", "v1"}, {"kind", "PersistentVolumeClaim"}, {"metadata", std::move(metadata)}}),
+      is_empty_handed != claim.is_empty_handed};
 }
 
 // True if the broker of the claim serves in the cluster with this id. It has compared the id with that of its data.
@@ -94,7 +95,7 @@ void free_claims(const api::KafkaCluster& cluster, const ClusterObserved& observ
   for (ClaimFacts claim : observed.claims) {
     if (!claim.is_owned || cluster.storage.delete_claim) continue;
     claim.is_owned = false;
-    plan.steps.emplace_back(marked(cluster, claim));
+    plan.steps.emplace_back(marked(cluster, claim, claim.is_empty_handed));
   }
 }
 
@@ -121,18 +122,16 @@ void plan_claims(const api::KafkaCluster& now, const ClusterObserved& observed, 
     ClaimFacts ours = claim;
     ours.cluster_id = id;
     ours.has_log = is_known;
-    ours.is_empty_handed = false;
     ours.is_owned = is_owned;
-    plan.steps.emplace_back(marked(now, ours));
+    plan.steps.emplace_back(marked(now, ours, /*is_empty_handed=*/false));
   }
 }
 
 std::optional<MarkClaim> mark_empty_handed(const api::KafkaCluster& cluster, int32_t broker,
                                            const ClusterObserved& observed) {
-  for (ClaimFacts claim : observed.claims) {
+  for (const ClaimFacts& claim : observed.claims) {
     if (claim.ordinal != broker || claim.is_empty_handed || !cluster.storage.delete_claim) continue;
-    claim.is_empty_handed = true;
-    return marked(cluster, claim);
+    return marked(cluster, claim, /*is_empty_handed=*/true);
   }
   return std::nullopt;
 }
