@@ -22,6 +22,9 @@ class CaSource {
   // Returns a new generation for `authority`, of which it may change only request_key. The caller checks the result.
   // Errors: would_block while an answer is expected soon; timed_out if it is overdue; any other for a refusal.
   virtual Result<Signer> sign(const tls::Application& application, Authority& authority) = 0;
+  // Tells the source that the caller will not store the result of sign(). A source that keeps its answer returns it
+  // again until it is `pause_ms` old, and then gets a new one.
+  virtual Status decline(Timestamp /*pause_ms*/) { return ok(); }
 };
 
 // A Secret with the key and the certificates of a company's authority. No input or output, but keys are random.

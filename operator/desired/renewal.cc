@@ -78,12 +78,19 @@ class Renewer {
       return {};
     }
     Result<Signer> made = make();
+    // Only a further request shows whether the company has renewed the CA behind an issuer, but each one leaves a
+    // certificate in its records. This pause leaves most of the remaining time for the rotation.
+    const Timestamp pause_ms = (current.expires_ms() - facts_.now_ms) / 20;
     if (!made) {
-      source_state_ = made.error();
+      const Status declined = source_.decline(std::min(pause_ms, kMsPerDay));
+      source_state_ = declined ? made.error() : declined.error();
       return {};
     }
     // A new generation would end with the same certificate of the company.
-    if (role_.source != nullptr && is_wanted(current) && made->expires_ms() <= current.expires_ms()) return {};
+    if (role_.source != nullptr && is_wanted(current) && made->expires_ms() <= current.expires_ms()) {
+      source_state_ = source_.decline(pause_ms);
+      return {};
+    }
     authority_.request_key.clear();
     const std::string origin = origin_of(*made);
     if (!current.exists() || made->whole_chain() == current.whole_chain()) {

@@ -51,6 +51,10 @@ std::string_view refusal_of(const kube::Object& request) {
   return request.condition_text("Ready", "reason") == "Failed" ? "Ready" : "";
 }
 
+Timestamp created_ms(const kube::Object& request) {
+  return kube::time_of(request.text_at({"metadata", "creationTimestamp"})).value_or(0);
+}
+
 }  // namespace
 
 IssuerCa::IssuerCa(kube::Client& kube, const api::KafkaCluster& cluster, const std::string& role, api::IssuerRef issuer,
@@ -71,8 +75,9 @@ std::string IssuerCa::mark_for(const std::string& key) const {
   return to_hex(tls::digest(tls::Hash::sha256, asked)).substr(0, 16);
 }
 
-Timestamp IssuerCa::age_ms(const kube::Object& request) const {
-  return now_ms_ - kube::time_of(request.text_at({"metadata", "creationTimestamp"})).value_or(0);
+Status IssuerCa::remove(const kube::Object& request) {
+  const Status removed = kube::unless_gone(kube_.remove(request_, request.uid()));
+  return removed ? ok() : cannot_ask(removed.error());
 }
 
 Status IssuerCa::create_request(const tls::Application& application, const std::string& key) {
@@ -89,7 +94,7 @@ Status IssuerCa::create_request(const tls::Application& application, const std::
 }
 
 Error IssuerCa::unanswered(const kube::Object& request) const {
-  if (age_ms(request) < kAnswerMs) return not_yet();
+  if (now_ms_ - created_ms(request) < kAnswerMs) return not_yet();
   std::string why = words_of(request, "Ready");
   if (why.empty()) {
     why = request.condition("Approved") == nullptr ? "nobody has approved it, or cert-manager is not running"
@@ -113,28 +118,30 @@ Result<desired::Signer> IssuerCa::sign(const tls::Application& application, desi
   if (request->label(desired::kClusterLabel) != cluster_.name) {
     return Error{Errc::already_exists, "CertificateRequest " + request_.name + " has another owner"};
   }
-  const auto remove = [&]() -> Status {
-    const Status removed = kube::unless_gone(kube_.remove(request_, request->uid()));
-    return removed ? ok() : cannot_ask(removed.error());
-  };
   if (request->annotation(kRequestMark) != mark_for(authority.request_key)) {
-    TRY(remove());
+    TRY(remove(*request));
     return not_yet();
   }
-  if (const std::string_view refusal = refusal_of(*request); !refusal.empty()) {
-    if (age_ms(*request) >= kRetryMs) TRY(remove());
+  const std::string_view refusal = refusal_of(*request);
+  if (refusal.empty() && !request->is_ready()) return unanswered(*request);
+  answered_ = *request;
+  if (!refusal.empty()) {
     return Error{Errc::invalid_config, "CertificateRequest " + request_.name +
                                            (refusal == "Denied" ? " was denied: " : " has failed: ") +
                                            words_of(*request, refusal)};
   }
-  if (!request->is_ready()) return unanswered(*request);
-
-  // The caller may find the answer useless. Each further one is a certificate in the company's records.
-  const Timestamp left_ms = authority.current.expires_ms() - now_ms_;
-  if (age_ms(*request) >= std::clamp(left_ms / 20, kRetryMs, desired::kMsPerDay)) TRY(remove());
   const std::string certificates = decoded_status(*request, "certificate") + "\n" + decoded_status(*request, "ca");
   TRY_ASSIGN(const tls::KeyPair pair, tls::read_authority(authority.request_key, certificates));
   return desired::Signer::from(pair);
+}
+
+Status IssuerCa::decline(Timestamp pause_ms) {
+  if (!answered_) return ok();
+  const std::string_view refusal = refusal_of(*answered_);
+  const std::string time = answered_->condition_text(refusal.empty() ? "Ready" : refusal, "lastTransitionTime");
+  const Timestamp age_ms = now_ms_ - kube::time_of(time).value_or(created_ms(*answered_));
+  // A refusal leaves no certificate in the company's records, so its pause is the shortest one.
+  return age_ms < std::max(refusal.empty() ? pause_ms : 0, kRetryMs) ? ok() : remove(*answered_);
 }
 
 Status withdraw_request(kube::Client& kube, const api::KafkaCluster& cluster, const std::string& role) {

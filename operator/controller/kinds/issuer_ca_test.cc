@@ -1,12 +1,18 @@
 // What a cluster does when its issuer is slow or refuses. tests/kubernetes/own_ca_test.py has the real cert-manager.
 
+#include <chrono>
+#include <string>
+
 #include <gmock/gmock.h>
 
 #include "broker/tls/base64.h"
 #include "broker/tls/keys_test_support.h"
+#include "broker/tls/openssl.h"
 #include "operator/api/kafka_cluster_status.h"
 #include "operator/controller/execute/secrets.h"
 #include "operator/controller/kinds/reconciler_test_support.h"
+#include "operator/desired/authorities.h"
+#include "operator/kube/time.h"
 
 namespace millrace::controller {
 namespace {
@@ -26,11 +32,30 @@ struct IssuerCaTest : ReconcilerTest {
     return {
         {"conditions", Json::array({{{"type", type}, {"status", status}, {"reason", reason}, {"message", "why"}}})}};
   }
+  Json as_of_now(Json status) {
+    status["conditions"][0]["lastTransitionTime"] = kube::time_text(clock_.wall_ms());
+    return status;
+  }
+  // Certifies the key of the request.
+  void issue_until(Timestamp expires_ms) {
+    tls::Application wanted = desired::application_for("issued", 1, clock_.wall_ms());
+    wanted.expires_ms = expires_ms;
+    wanted.is_authority = true;
+    const tls::Certificate made = tls::certificate_in(tls::issue(wanted, &root_)->chain);
+    const std::string key = read_secret(*store_, "default", "orders-kafka-ca")->get("clients-request.key");
+    ASSERT_EQ(X509_set_pubkey(made.get(), tls::key_in(key).get()), 1);
+    ASSERT_GT(X509_sign(made.get(), tls::key_in(root_.key).get(), EVP_sha256()), 0);
+    Json status = as_of_now(condition("Ready", "True", "Issued"));
+    status["certificate"] = tls::to_base64(tls::to_pem(*made));
+    status["ca"] = tls::to_base64(root_.chain);
+    answer(status);
+  }
   kube::Object request() { return store_->get(request_).value(); }
   api::AuthorityStatus row() { return api::authority_statuses_of(all("KafkaCluster").at(0)).at(1); }
   desired::SecretData keys() { return read_secret(*store_, "default", "orders-kafka-tls").value(); }
 
   const kube::ObjectKey request_{"CertificateRequest", "default", "orders-kafka-clients-ca"};
+  const tls::KeyPair root_ = tls::test_authority("root");
 };
 
 TEST_F(IssuerCaTest, a_new_cluster_waits_for_its_issuer_and_says_when_the_answer_is_overdue) {
@@ -76,6 +101,59 @@ TEST_F(IssuerCaTest, a_certificate_for_another_key_is_not_trusted) {
   settle();
   EXPECT_THAT(row().message.value_or(""), testing::HasSubstr("does not match"));
   EXPECT_EQ(keys(), before);
+  const std::string uid = request().uid();
+  wait(std::chrono::hours(23));
+  EXPECT_EQ(request().uid(), uid);
+  wait(std::chrono::hours(1));
+  EXPECT_NE(request().uid(), uid);
+}
+
+TEST_F(IssuerCaTest, an_answer_stays_until_it_is_stored_however_late_it_comes_or_is_seen) {
+  name_ca("{issuerRef: {name: company}}");
+  wait(std::chrono::hours(50));
+  issue_until(tls::kValidUntilMs);
+  clock_.advance(std::chrono::hours(50));
+  as_stored_ = [](const kube::Object& object) -> Result<kube::Object> {
+    if (object.kind() == "Secret") return Error{Errc::conflict, "it has changed"};
+    return object;
+  };
+  EXPECT_FALSE(reconciler_->reconcile({"KafkaCluster", "default", "orders"}));
+  as_stored_ = nullptr;
+  settle();
+  EXPECT_EQ(state("KafkaCluster", "orders"), "ready");
+  EXPECT_THAT(all("CertificateRequest"), testing::IsEmpty());
+}
+
+TEST_F(IssuerCaTest, the_pause_after_a_late_refusal_begins_with_the_refusal) {
+  name_ca("{issuerRef: {name: company}}");
+  wait(std::chrono::hours(5));
+  answer(as_of_now(condition("Denied", "True", "Policy")));
+  const std::string uid = request().uid();
+  wait(std::chrono::minutes(4));
+  EXPECT_EQ(request().uid(), uid);
+  wait(std::chrono::minutes(2));
+  EXPECT_NE(request().uid(), uid);
+}
+
+TEST_F(IssuerCaTest, an_issuer_whose_ca_ends_is_seldom_asked_but_its_renewal_is_noticed_in_time) {
+  const Timestamp end_ms = clock_.wall_ms() + 900 * desired::kMsPerDay;
+  name_ca("{issuerRef: {name: company}}");
+  issue_until(end_ms);
+  settle();
+  wait(std::chrono::days(601));
+  int requests = 0;
+  for (; end_ms - clock_.wall_ms() > 100 * desired::kMsPerDay; wait(std::chrono::days(2))) {
+    if (request().is_ready()) continue;
+    issue_until(end_ms);
+    ++requests;
+  }
+  EXPECT_LE(requests, 25);
+  EXPECT_EQ(row().rotation, std::nullopt);
+  wait(std::chrono::days(5));
+  ASSERT_FALSE(request().is_ready()) << "a twentieth of the remaining time has passed";
+  issue_until(tls::kValidUntilMs);
+  settle();
+  EXPECT_EQ(row().rotation, "TrustingNew");
 }
 
 TEST_F(IssuerCaTest, another_issuer_gets_a_new_request_and_the_request_of_another_owner_stays) {
