@@ -14,6 +14,7 @@
 #include "operator/desired/routes.h"
 #include "operator/plan/access/cluster_addresses.h"
 #include "operator/plan/access/cluster_ports.h"
+#include "operator/plan/access/cluster_security.h"
 #include "operator/plan/cluster/cluster_health.h"
 #include "operator/plan/cluster/cluster_live.h"
 #include "operator/plan/cluster/cluster_restart.h"
@@ -45,6 +46,18 @@ desired::Present present_of(const api::KafkaCluster& now, const ClusterObserved&
     if (desired::log_source(pod.log_from)) present.recoveries.insert(pod.log_from);
   }
   return present;
+}
+
+// plan_addresses() for a cluster whose Services must not change. Only brokers that have addresses already can run.
+bool keep_addresses(api::KafkaCluster& now, const desired::Present& present, Plan& plan) {
+  int32_t known = 0;
+  while (known < now.replicas && desired::advertised_before(now, present.config_map, known)) ++known;
+  if (known == now.replicas) return true;
+  plan.blocked_by.push_back({"ExternalAddress", name_of(BrokerId{known}),
+                             "the broker gets its external address when the cluster has its certificates"});
+  if (present.set == nullptr || known < present.set->number_at({"spec", "replicas"})) return false;
+  now.replicas = known;
+  return true;
 }
 
 }  // namespace
@@ -116,10 +129,12 @@ std::vector<kube::Object> wanted_objects(const api::KafkaCluster& now, const Clu
 
 void plan_objects(const api::KafkaCluster& cluster, const std::vector<kube::Object>& wanted,
                   const ClusterObserved& observed, Plan& plan) {
-  for (const kube::Object& object : wanted) plan_apply(object, observed, plan);
+  for (const kube::Object& object : wanted) {
+    if (!waits_for_keys(object.key(), cluster, observed)) plan_apply(object, observed, plan);
+  }
   const std::string hash = desired::template_hash_of(stateful_set_of(wanted));
   for (const kube::Object& object : observed.owned) {
-    if (leads_to_old_pods(object, hash, observed)) continue;
+    if (leads_to_old_pods(object, hash, observed) || waits_for_keys(object.key(), cluster, observed)) continue;
     const bool is_wanted = std::ranges::find(wanted, object.key(), &kube::Object::key) != wanted.end();
     if (is_wanted || object.is_deleting() || !object.is_owned_by(cluster.uid)) continue;
     plan.steps.push_back(DeleteObject{object.key(), object.uid()});
@@ -131,6 +146,7 @@ bool plan_addresses(api::KafkaCluster& now, const ClusterObserved& observed, con
   const desired::Present present = present_of(now, observed, defaults);
   const std::vector<kube::Object> services = desired::external_services(now, defaults, present.assigned);
   if (present.addresses.size() == services.size()) return true;
+  if (observed.awaits_keys) return keep_addresses(now, present, plan);
   const size_t before = plan.steps.size();
   const auto apply_services = [&] {
     for (const kube::Object& service : services) plan_apply(service, observed, plan);

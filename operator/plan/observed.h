@@ -208,6 +208,7 @@ struct ClusterObserved {
   std::string other_autoscaler;         // a HorizontalPodAutoscaler of this cluster; read in autoscaling mode Auto
   std::set<std::string> missing_kinds;  // kinds that this Kubernetes cluster does not have, or that are out of reach
   bool supports_tls = false;            // see cluster_security.h
+  bool awaits_keys = false;             // the plan is for before_tls()
   // The cluster's millrace.version. Read if needs_feature_level(); none: no answer.
   std::optional<int32_t> feature_level{};
   std::set<PodDependency> missing_dependencies{};  // of those that only a rollback needs

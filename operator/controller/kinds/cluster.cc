@@ -107,6 +107,20 @@ void report_failure(const Error& error, Planned& planned) {
   plan.error = error;
 }
 
+bool is_transient(const Error& error) { return admin::is_unreachable(error.code) || error.code == Errc::conflict; }
+
+// The condition Ready of a cluster whose brokers cannot get their keys. No other authority takes the place of the one
+// that the specification names.
+std::optional<plan::Condition> why_no_keys(const Result<KeptKeys>& keys) {
+  if (!keys) return plan::stalled("NoSecrets", keys.error().context);
+  if (!keys->lacks_authority) return std::nullopt;
+  plan::Condition ready = plan::waiting("WaitingForIssuer", "an issuer has not signed the cluster's CA yet");
+  for (const api::AuthorityStatus& row : keys->authorities.value_or(std::vector<api::AuthorityStatus>())) {
+    if (!row.source && row.reason) ready = plan::stalled(*row.reason, row.message.value_or(""));
+  }
+  return ready;
+}
+
 class ClusterPass {
  public:
   explicit ClusterPass(Pass& pass)
@@ -149,7 +163,7 @@ class ClusterPass {
       TRY(release_pods(services_, pass_.object.key()));
       return Plan{.check_again = plan::kResync};
     }
-    const Result<api::KafkaCluster> cluster = api::KafkaCluster::from(pass_.object);
+    Result<api::KafkaCluster> cluster = api::KafkaCluster::from(pass_.object);
     if (!cluster) {
       TRY(release_held_pods(kube_, pass_.object));
       return invalid_spec(cluster.error());
@@ -157,13 +171,20 @@ class ClusterPass {
     TRY_ASSIGN(plan::ClusterObserved objects, observe_objects(kube_, *cluster));
     // Kubernetes deletes the rest of a namespace only after its pods.
     if (std::ranges::any_of(objects.pods, &plan::PodFacts::is_held)) TRY(release_pods(services_, pass_.object.key()));
-    const Result<KeptKeys> keys = choose_and_keep_keys(*cluster, objects);
-    if (!keys || keys->lacks_authority) {
+    Result<KeptKeys> keys = choose_and_keep_keys(*cluster, objects);
+    const std::optional<plan::Condition> no_keys = why_no_keys(keys);
+    const bool is_lasting = no_keys && (keys || !is_transient(keys.error()));
+    if (std::optional<api::KafkaCluster> before = is_lasting ? plan::before_tls(*cluster, objects) : std::nullopt) {
+      cluster = *std::move(before);
+      objects.awaits_keys = true;
+      if (!keys) keys = KeptKeys();
+    } else if (no_keys) {
       Plan releases;
       objects.now_ms = pass_.now_ms;
       plan::release_pods(plan::brokers_named_by(pass_.object, desired::kStoppedBrokers), objects, releases);
       TRY(execute(releases, {.kube = kube_}, pass_.object));
-      return keys ? without_authority(*cluster, *keys) : without_secrets(*cluster, keys.error());
+      if (!is_lasting) return keys.error();
+      return without_keys(*cluster, keys, *no_keys);
     }
     const bool are_others =
         keys->hash != 0 && std::exchange(memory_.keys_hash, keys->hash).value_or(keys->hash) != keys->hash;
@@ -178,6 +199,8 @@ class ClusterPass {
     Planned planned = plan_for(*cluster, objects);
     const plan::ClusterObserved& observed = planned.observed;
     Plan& plan = planned.plan;
+    // Tools that wait for Ready must not take the cluster for protected.
+    if (no_keys && !plan.conditions.front().needs_user) plan.conditions.front() = *no_keys;
     wait_for_workers(planned);
     const bool has_users_left = remove_outside_users(*cluster, observed);
     if (keys->are_renewed) plan.check_again = std::min(plan.check_again, kRenewalLook);
@@ -196,11 +219,12 @@ class ClusterPass {
       keep_node_networks(kube_, services_.clock, *cluster, memory_.networks,
                          [&] { return client_of(services_.clients, *cluster, observed.pods); });
     }
-    if (!keys->are_renewed && !keys->awaits_issuer && !has_users_left) {
+    if (!no_keys && !keys->are_renewed && !keys->awaits_issuer && !has_users_left) {
       memory_.objects = std::move(objects);
       memory_.pause.next();
     }
-    return with_status(std::move(planned), console(*cluster));
+    const std::optional<plan::Condition> of_console = console(*cluster, observed.awaits_keys);
+    return with_status(std::move(planned), of_console);
   }
 
   // Connect's workers must stop before brokers with another history serve, or their sources would skip the lost
@@ -244,7 +268,7 @@ class ClusterPass {
       TRY(record_crashes(planned.observed.pods));
       return Plan();
     }
-    const std::optional<plan::Condition> of_console = console(planned.cluster);
+    const std::optional<plan::Condition> of_console = console(planned.cluster, planned.observed.awaits_keys);
     return with_status(std::move(planned), of_console);
   }
 
@@ -261,7 +285,9 @@ class ClusterPass {
     }
   }
 
-  std::optional<plan::Condition> console(const api::KafkaCluster& cluster) {
+  // A console can always be removed, even if it `waits`.
+  std::optional<plan::Condition> console(const api::KafkaCluster& cluster, bool waits) {
+    if (waits && cluster.console) return plan::last_console_condition(cluster.object);
     return reconcile_console({kube_, pass_.kept.applied, memory_.console, services_.clock, services_.defaults},
                              cluster);
   }
@@ -273,30 +299,18 @@ class ClusterPass {
     return std::move(planned.plan);
   }
 
-  Result<Plan> without_secrets(const api::KafkaCluster& cluster, const Error& error) {
-    if (admin::is_unreachable(error.code) || error.code == Errc::conflict) return error;
-    // A console can always be removed, but its certificate must not come from the Secrets of another owner.
-    const bool must_wait = cluster.console && error.code == Errc::already_exists;
+  Plan without_keys(const api::KafkaCluster& cluster, const Result<KeptKeys>& keys, const plan::Condition& ready) {
+    // The console's certificate must not come from the Secrets of another owner.
     const std::optional<plan::Condition> condition =
-        must_wait ? plan::last_console_condition(cluster.object) : console(cluster);
-    Plan plan{.conditions = {plan::stalled("NoSecrets", error.context)}, .check_again = plan::kResync};
+        console(cluster, !keys && keys.error().code == Errc::already_exists);
+    Plan plan{.conditions = {ready}, .check_again = plan::kResync};
     plan::add_console_condition(condition, plan);
+    if (keys && keys->awaits_issuer) plan.check_again = kIssuerLook;
     Json fields = cluster.object.json().value("status", Json::object());
     if (fields.is_object() && (!condition || condition->status != plan::ConditionStatus::yes)) fields.erase("console");
-    plan.status = kube::Object(std::move(fields));
-    return plan;
-  }
-
-  // No other authority takes the place of the one that the specification names.
-  Result<Plan> without_authority(const api::KafkaCluster& cluster, const KeptKeys& keys) {
-    TRY_ASSIGN(Plan plan, without_secrets(cluster, {Errc::invalid_config, ""}));
-    plan.conditions.front() = plan::waiting("WaitingForIssuer", "an issuer has not signed the cluster's CA yet");
-    if (keys.awaits_issuer) plan.check_again = kIssuerLook;
-    Json fields = plan.status ? plan.status->json() : Json::object();
-    Json& rows = fields["certificateAuthorities"] = Json::array();
-    for (const api::AuthorityStatus& row : keys.authorities.value_or(std::vector<api::AuthorityStatus>())) {
-      rows.push_back(api::to_json(row));
-      if (!row.source && row.reason) plan.conditions.front() = plan::stalled(*row.reason, row.message.value_or(""));
+    if (keys && keys->authorities) {
+      Json& rows = fields["certificateAuthorities"] = Json::array();
+      for (const api::AuthorityStatus& row : *keys->authorities) rows.push_back(api::to_json(row));
     }
     plan.status = kube::Object(std::move(fields));
     return plan;

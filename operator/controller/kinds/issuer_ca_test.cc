@@ -12,6 +12,7 @@
 #include "operator/controller/execute/secrets.h"
 #include "operator/controller/kinds/reconciler_test_support.h"
 #include "operator/desired/authorities.h"
+#include "operator/desired/security.h"
 #include "operator/kube/time.h"
 
 namespace millrace::controller {
@@ -179,6 +180,104 @@ TEST_F(IssuerCaTest, a_secret_of_another_namespace_is_not_used) {
   settle();
   EXPECT_EQ(state("KafkaCluster", "orders"), "ready");
   EXPECT_EQ(read_secret(*store_, "default", "orders-cluster-ca-cert")->get("ca.crt"), root.chain);
+}
+
+// A running cluster without TLS, whose new specification needs a CA from a Secret that does not exist.
+struct TlsWithoutCa : IssuerCaTest {
+  void start(const std::string& fields) {
+    apply(cluster("{rollout: {canarySeconds: 0}, brokerTls: false, " + fields + "}"));
+    settle();
+    ASSERT_EQ(state("KafkaCluster", "orders"), "ready");
+  }
+  void ask_for(const std::string& fields) {
+    apply(cluster("{rollout: {canarySeconds: 0}, certificates: {clientsCa: {secretRef: {name: company}}}, " + fields +
+                  "}"));
+    settle();
+  }
+  // What decides who can connect, and how.
+  Json ways_in() {
+    Json found{{"status", all("KafkaCluster").at(0).at({"status", "listeners"})}};
+    for (const char* const kind : {"Service", "NetworkPolicy", "StatefulSet", "ConfigMap"}) {
+      for (const kube::Object& one : all(kind))
+        found[one.key().to_string()] = one.at({one.kind() == "ConfigMap" ? "data" : "spec"});
+    }
+    return found;
+  }
+  void expect_healing(const std::string& reason) {
+    const Json before = ways_in();
+    for (const kube::ObjectKey& key : {kube::ObjectKey{"StatefulSet", "default", "orders-kafka"},
+                                       {"Service", "default", "orders-kafka-brokers"},
+                                       {"Service", "default", "orders-kafka-bootstrap"}}) {
+      ASSERT_TRUE(store_->remove_with(key, {.keeps_owned = true}));
+      settle();
+      ASSERT_TRUE(store_->get(key)) << key.to_string();
+    }
+    EXPECT_EQ(Json::diff(before, ways_in()), Json::array());
+    EXPECT_EQ(state("KafkaCluster", "orders"), reason);
+  }
+
+  const std::string plain_ = "listeners: [{name: plain, port: 9092, type: internal}]";
+};
+
+TEST_F(TlsWithoutCa, the_cluster_is_healed_and_takes_other_changes_and_gets_tls_once_the_ca_is_there) {
+  start(plain_);
+  ask_for("brokerTls: true, " + plain_);
+  EXPECT_EQ(pods_made_, 1);
+  EXPECT_THAT(all("KafkaCluster").at(0).condition_text("Ready", "message"), testing::HasSubstr("Secret company"));
+  expect_healing("CaUnusable");
+  ask_for("brokerTls: true, config: {auto.create.topics.enable: false}, " + plain_);
+  EXPECT_EQ(pods_made_, 2);
+  EXPECT_EQ(all("Pod").at(0).annotation(desired::kBrokerTls), "");
+  const desired::SecretData data{{"tls.key", root_.key}, {"tls.crt", root_.chain}};
+  ASSERT_TRUE(store_->create(desired::secret({{"name", "company"}, {"namespace", "default"}}, data)));
+  settle();
+  EXPECT_EQ(state("KafkaCluster", "orders"), "ready");
+  EXPECT_EQ(all("Pod").at(0).annotation(desired::kBrokerTls), "require");
+}
+
+TEST_F(TlsWithoutCa, nothing_that_is_meant_for_protected_listeners_reaches_the_unprotected_ones) {
+  start(R"(listeners: [
+    {name: plain, port: 9092, type: internal, networkPolicyPeers: [{podSelector: {matchLabels: {a: b}}}]},
+    {name: proxy, port: 9094, type: clusterip, advertised: {host: 'b{id}.example.com'}}])");
+  const Json before = ways_in();
+  for (const char* const fields :
+       {"listeners: [{name: plain, port: 9092, type: internal, tls: true, authentication: [{type: tls}]}]",
+        "listeners: [{name: other, port: 9093, type: nodeport, tls: true}], schemaRegistry: {}",
+        "listeners: [{name: plain, port: 9092, type: internal}], authorization: {enabled: true}"}) {
+    ask_for(fields);
+    EXPECT_EQ(Json::diff(before, ways_in()), Json::array()) << fields;
+    expect_healing("CaUnusable");
+  }
+  EXPECT_EQ(pods_made_, 1);
+}
+
+TEST_F(TlsWithoutCa, a_new_broker_waits_for_the_ca_if_it_needs_a_service_of_its_own) {
+  const std::string storage = "storage: {type: persistent-claim, size: 1Gi}, ";
+  start(storage + "listeners: [{name: proxy, port: 9094, type: clusterip}]");
+  const Json before = ways_in();
+  ask_for(storage + "replicas: 2, listeners: [{name: proxy, port: 9094, type: clusterip, tls: true}]");
+  EXPECT_EQ(Json::diff(before, ways_in()), Json::array());
+  EXPECT_THAT(all("KafkaCluster").at(0).at({"status", "rollout", "blockedBy"}).dump(),
+              testing::HasSubstr("when the cluster has its certificates"));
+}
+
+TEST_F(TlsWithoutCa, a_cluster_that_has_tls_and_loses_its_keys_does_not_give_tls_up) {
+  name_ca("");
+  const Json before = ways_in();
+  for (const char* const name : {"orders-kafka-ca", "orders-kafka-tls"})
+    ASSERT_TRUE(store_->remove({"Secret", "default", name}, ""));
+  ask_for(
+      "config: {auto.create.topics.enable: false}, listeners: [{name: tls, port: 9093, type: internal, tls: true}]");
+  EXPECT_EQ(state("KafkaCluster", "orders"), "CaUnusable");
+  EXPECT_EQ(Json::diff(before, ways_in()), Json::array());
+}
+
+TEST_F(TlsWithoutCa, the_cluster_is_also_healed_while_it_waits_for_an_issuer_or_cannot_have_its_secrets) {
+  start(plain_);
+  name_ca("{issuerRef: {name: company}}");
+  expect_healing("WaitingForIssuer");
+  api_->forbid_get("Secret");
+  expect_healing("NoSecrets");
 }
 
 }  // namespace

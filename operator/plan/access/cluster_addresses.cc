@@ -151,6 +151,7 @@ void warn_of_nodes(const api::KafkaCluster& cluster, const ClusterObserved& obse
 desired::Addresses client_addresses(const api::KafkaCluster& cluster, const ClusterObserved& observed,
                                     const desired::Defaults& defaults) {
   desired::Addresses result;
+  if (observed.awaits_keys) return result;  // the brokers keep those that they have
   for (const api::ListenerSpec& listener : cluster.listeners) {
     for (int32_t i = 0; desired::is_external(listener, defaults) && i < cluster.replicas; ++i) {
       const auto address = address_of_broker(cluster, listener, i, observed);

@@ -4,13 +4,16 @@
 #include <cstdlib>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <utility>
 
 #include "broker/base/host_port.h"
 #include "operator/desired/external.h"
 #include "operator/desired/made.h"
 #include "operator/desired/names.h"
+#include "operator/desired/routes.h"
 #include "operator/plan/access/cluster_addresses.h"
 #include "operator/plan/cluster_objects.h"
+#include "operator/plan/rollout/rollout_record.h"
 
 namespace millrace::plan {
 namespace {
@@ -55,6 +58,33 @@ bool supports_tls(const api::KafkaCluster& cluster, const desired::Defaults& def
     }
   }
   return !defaults.is_local && !defaults.is_image_foreign && image == defaults.image;
+}
+
+std::optional<api::KafkaCluster> before_tls(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
+  const kube::Object* const map = find_config_map(cluster, observed);
+  const std::optional<Revision> present = Revision::of(map != nullptr ? map : find_stateful_set(cluster, observed));
+  // Pods may still have TLS while it is being turned off.
+  const auto has_tls = [](const PodFacts& pod) { return !pod.broker_tls.empty(); };
+  if (!present || present->from().contains("brokerTls") || std::ranges::any_of(observed.pods, has_tls))
+    return std::nullopt;
+  kube::Json object = cluster.object.json();
+  kube::Json& spec = object["spec"];
+  spec["brokerTls"] = false;
+  for (const char* const field : {"listeners", "authorization", "schemaRegistry"}) {
+    spec[field] = present->made.at({"from", "spec", field});
+    if (spec[field].is_null()) spec.erase(field);
+  }
+  Result<api::KafkaCluster> before = api::KafkaCluster::from(kube::Object(std::move(object)));
+  return before ? std::optional(*std::move(before)) : std::nullopt;
+}
+
+bool waits_for_keys(const kube::ObjectKey& key, const api::KafkaCluster& cluster, const ClusterObserved& observed) {
+  if (!observed.awaits_keys) return false;
+  if (key.kind != "Service")
+    return key.kind == "NetworkPolicy" || std::ranges::count(desired::kRouteKinds, key.kind) > 0;
+  const bool is_internal = key.name == desired::headless_service_name(cluster.name) ||
+                           key.name == desired::bootstrap_service_name(cluster.name);
+  return !is_internal || find_owned(observed, key) != nullptr;
 }
 
 void follow_security(const ClusterObserved& observed, api::KafkaCluster& followed) {

@@ -121,6 +121,8 @@ Json cluster_status(const api::KafkaCluster& cluster, const ClusterObserved& obs
     status.console = api::ConsoleStatus{desired::console_url(cluster)};
   }
   Json result = api::to_json(status);
+  if (observed.awaits_keys && cluster.object.has({"status", "listeners"}))
+    result["listeners"] = cluster.object.at({"status", "listeners"});
   // The health checks write it.
   if (cluster.object.has({"status", "load"})) result["load"] = cluster.object.json()["status"]["load"];
   return result;
