@@ -189,12 +189,14 @@ class Renewer {
     return "the old " + name_ + " CA is no longer trusted";
   }
 
+  // Whether a broker that is down holds up the switch to `next`. It may have followed before it went down.
+  bool is_held_up() const {
+    return authority_.next.exists() && !facts_.have_brokers_followed && followed_ms() >= kFollowMs;
+  }
+
   // A certificate with a short life is renewed late, so that alone is no problem.
   std::optional<tls::CertificateFacts> expiring() const {
-    // A broker that is down holds up the switch to `next`.
-    const bool will_switch =
-        authority_.next.exists() && (authority_.is_followed || facts_.now_ms - authority_.stage_ms < kFollowMs);
-    const Signer& newest = will_switch ? authority_.next : authority_.current;
+    const Signer& newest = authority_.next.exists() && !is_held_up() ? authority_.next : authority_.current;
     if (newest.expires_ms() - facts_.now_ms >= kExpiringMs) return std::nullopt;
     const std::vector<tls::CertificateFacts> all = tls::facts_of(newest.whole_chain());
     for (auto one = all.rbegin(); one != all.rend(); ++one) {
@@ -222,9 +224,8 @@ class Renewer {
       if (!row.reason) row.reason = "CaExpiring";
       row.message = (row.message ? *row.message + ". The " : "the ") + name_ + " CA depends on the certificate of " +
                     ending->subject + ", which ends at " + kube::time_text(ending->expires_ms) + ": " +
-                    (authority_.next.exists() && !authority_.is_followed
-                         ? "the rotation waits until all brokers run and have loaded the new CA"
-                         : "give " + source + " a CA that lasts longer, or change " + field);
+                    (is_held_up() ? "the rotation waits until all brokers run and have loaded the new CA"
+                                  : "give " + source + " a CA that lasts longer, or change " + field);
     }
     return row;
   }

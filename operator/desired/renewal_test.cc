@@ -5,12 +5,17 @@
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <optional>
+#include <set>
+#include <string>
+#include <vector>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <openssl/x509v3.h>
 
 #include "broker/tls/authority.h"
 #include "broker/tls/keys_test_support.h"
+#include "broker/tls/openssl.h"
 #include "operator/desired/keys.h"
 #include "operator/desired/user_certificate.h"
 
@@ -35,7 +40,9 @@ struct CompanyCa : testing::Test {
   std::string asked_for;
   bool have_followed = true;
   SecretData own, user;
+  std::set<std::string> hosts{"kafka.example.com"};  // that the authority of the clients must permit
   Renewal last;
+  std::vector<std::string> problems;
 
   CompanyCa() {
     cluster.name = cluster.name_space = "orders";
@@ -50,6 +57,14 @@ struct CompanyCa : testing::Test {
     wanted.is_authority = true;
     wanted.signs_only_leaves = signs_only_leaves;
     return tls::issue(wanted, &root).value();
+  }
+  SecretData constrained(const std::string& names) const {
+    const tls::Certificate made = tls::certificate_in(issuing.chain);
+    const tls::Owned<X509_EXTENSION, X509_EXTENSION_free> constraints(
+        X509V3_EXT_conf_nid(nullptr, nullptr, NID_name_constraints, names.c_str()));
+    EXPECT_EQ(X509_add_ext(made.get(), constraints.get(), -1), 1);
+    EXPECT_GT(X509_sign(made.get(), tls::key_in(root.key).get(), EVP_sha256()), 0);
+    return secret_of({issuing.key, tls::to_pem(*made)}, root.chain);
   }
   static std::string chain(const SecretData& files, const std::string& name) { return pair_in(files.get(name))->chain; }
   std::string file(const std::string& name) const { return facts.present.get(name); }
@@ -69,11 +84,11 @@ struct CompanyCa : testing::Test {
                                .asked_for = asked_for,
                                .have_brokers_followed = have_followed,
                                .brokers = {source(brokers, of_brokers), file(kBrokerKeystore), internal_hosts(cluster)},
-                               .clients = {source(clients, of_clients), file(kServerKeystore), {"kafka.example.com"}},
+                               .clients = {source(clients, of_clients), file(kServerKeystore), hosts},
                                .now_ms = facts.now_ms});
     own = authorities.data();
     if (!authorities.of_brokers.current.exists() || !authorities.of_clients.current.exists()) return false;
-    std::vector<std::string> problems;
+    problems.clear();
     const SecretData before = std::exchange(facts.present, broker_keys(cluster, authorities, facts, problems).value());
     const UserCertificate made =
         user_certificate(user, authorities.of_clients, {.uid = "uid", .days = 365, .now_ms = facts.now_ms}).value();
@@ -185,6 +200,59 @@ TEST_F(CompanyCa, a_rotation_that_a_broker_holds_up_does_not_hide_the_end_of_the
   pass();
   EXPECT_EQ(last.brokers.status.reason, "CaExpiring");
   EXPECT_THAT(last.brokers.status.message.value_or(""), HasSubstr("waits until all brokers"));
+}
+
+TEST_F(CompanyCa, the_end_of_the_old_authority_is_reported_only_while_a_broker_is_missing_even_if_it_had_followed) {
+  secrets["short"] = secret_of(authority_until(facts.now_ms + 20 * kMsPerDay), root.chain);
+  clients = {"short"};
+  finish();
+  clients = {"b"};
+  have_followed = false;
+  pass();
+  facts.now_ms += 60'000;
+  pass();
+  EXPECT_EQ(last.clients.status.reason, std::nullopt) << "brokers need some time to load their files";
+  have_followed = true;
+  pass();
+  facts.now_ms += kMsPerDay;
+  pass();
+  EXPECT_EQ(last.clients.status.reason, std::nullopt);
+  have_followed = false;
+  facts.now_ms += 15 * kMsPerDay;
+  pass();
+  EXPECT_EQ(last.clients.status.rotation, "TrustingNew");
+  EXPECT_THAT(last.clients.status.message.value_or(""), HasSubstr("waits until all brokers"));
+}
+
+TEST_F(CompanyCa, the_brokers_are_not_blamed_for_a_new_authority_that_ends_soon) {
+  finish();
+  secrets["short"] = secret_of(authority_until(facts.now_ms + 29 * kMsPerDay), root.chain);
+  clients = {"short"};
+  have_followed = false;
+  pass();
+  EXPECT_THAT(last.clients.status.message.value_or(""), HasSubstr("give Secret short a CA that lasts longer"));
+  have_followed = true;
+  finish();
+  have_followed = false;  // as the operator says between rotations
+  facts.now_ms += kMsPerDay;
+  pass();
+  EXPECT_THAT(last.clients.status.message.value_or(""), HasSubstr("give Secret short a CA that lasts longer"));
+}
+
+TEST_F(CompanyCa, name_constraints_must_permit_the_wildcard_that_stands_for_the_pods) {
+  cluster.replicas = 1;
+  cluster.listeners[0].type = "internal";
+  hosts = needed_hosts(cluster, facts);
+  clients = {"a"};
+  const std::string bootstrap = "permitted;DNS:orders-kafka-bootstrap.orders.svc,";
+  secrets["a"] = constrained(bootstrap + "permitted;DNS:orders-kafka-0.orders-kafka-brokers.orders.svc");
+  pass();
+  EXPECT_THAT(last.clients.status.message.value_or(""), HasSubstr("do not permit *.orders-kafka-brokers.orders.svc"));
+  secrets["a"] = constrained(bootstrap + "permitted;DNS:.orders-kafka-brokers.orders.svc");
+  finish();
+  EXPECT_EQ(last.clients.status.source, "Secret a");
+  EXPECT_THAT(tls::facts_of(chain(facts.present, kServerKeystore)).at(0).hosts,
+              testing::Contains("*.orders-kafka-brokers.orders.svc"));
 }
 
 TEST_F(CompanyCa, only_stages_that_concern_applications_wait_for_them_but_all_wait_for_the_brokers) {
