@@ -136,7 +136,7 @@ void place_like_brokers(const kube::Object& brokers, Json& spec) {
 }  // namespace
 
 std::string console_url(const api::KafkaCluster& cluster) {
-  return "https://" + console_name(cluster) + "." + cluster.name_space + ".svc:" + std::to_string(kConsolePort);
+  return "https://" + console_host(cluster) + ":" + std::to_string(kConsolePort);
 }
 
 Result<api::ListenerSpec> console_listener(const api::KafkaCluster& cluster) {

@@ -25,6 +25,9 @@ inline std::string console_name(const api::KafkaCluster& cluster) { return clust
 inline kube::Labels console_selector(const api::KafkaCluster& cluster) {
   return {{"millrace.dev/console", cluster.name}};
 }
+inline std::string console_host(const api::KafkaCluster& cluster) {
+  return console_name(cluster) + "." + cluster.name_space + ".svc";
+}
 std::string console_url(const api::KafkaCluster& cluster);
 
 // The functions below need a cluster that has spec.console.

@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "broker/tls/context.h"
+#include "operator/desired/console.h"
 #include "operator/desired/names.h"
 #include "operator/desired/recent_results.h"
 #include "operator/desired/schema_registry.h"
@@ -99,6 +100,14 @@ void add_provider(const api::ListenerSpec& listener, const KeyFacts& facts, Secr
 
 std::string client_roots_in(const SecretData& keys) {
   return keys.get(keys.get(kClientRoots).empty() ? kClientTruststore : kClientRoots);
+}
+
+// The hosts under which people open a console that has its certificate from the operator.
+std::set<std::string> needed_console_hosts(const api::KafkaCluster& cluster) {
+  if (!cluster.console || cluster.console->certificate) return {};
+  std::set<std::string> hosts(cluster.console->hosts.begin(), cluster.console->hosts.end());
+  hosts.insert(console_host(cluster));
+  return hosts;
 }
 
 void report_forbidden_hosts(const Signer& signer, const std::set<std::string>& hosts,
@@ -209,7 +218,10 @@ Result<SecretData> broker_keys(const api::KafkaCluster& cluster, const Authoriti
                        authorities.of_brokers, days, facts.now_ms));
   TRY_ASSIGN(keys[kServerKeystore],
              certified(facts.present.get(kServerKeystore), server_of(cluster, facts), clients, days, facts.now_ms));
-  if (!clients.current.source.empty()) report_forbidden_hosts(clients.current, needed_hosts(cluster, facts), problems);
+  if (!clients.current.source.empty()) {
+    report_forbidden_hosts(clients.current, needed_hosts(cluster, facts), problems);
+    report_forbidden_hosts(clients.current, needed_console_hosts(cluster), problems);
+  }
   for (const api::ListenerSpec& listener : cluster.listeners) {
     if (listener.tls) add_listener(cluster, listener, facts, keys, problems);
     add_provider(listener, facts, keys, problems);

@@ -255,6 +255,25 @@ TEST_F(CompanyCa, name_constraints_must_permit_the_wildcard_that_stands_for_the_
               testing::Contains("*.orders-kafka-brokers.orders.svc"));
 }
 
+TEST_F(CompanyCa, a_host_of_the_console_that_the_name_constraints_forbid_is_reported) {
+  secrets["a"] = constrained("permitted;DNS:.svc,permitted;DNS:.example.com");
+  secrets["b"] = constrained("permitted;DNS:.example.com");
+  clients = {"a"};
+  cluster.console.emplace().hosts = {"console.example.com"};
+  finish();
+  EXPECT_THAT(problems, testing::IsEmpty()) << "short names and localhost are optional";
+  cluster.console->hosts.emplace_back("console.example.org");
+  pass();
+  EXPECT_THAT(problems, testing::ElementsAre(HasSubstr("do not permit console.example.org")));
+  cluster.console->hosts.clear();
+  clients = {"b"};
+  finish();
+  EXPECT_THAT(problems, testing::ElementsAre(HasSubstr("do not permit orders-console.orders.svc")));
+  cluster.console->certificate.emplace();
+  pass();
+  EXPECT_THAT(problems, testing::IsEmpty());
+}
+
 TEST_F(CompanyCa, only_stages_that_concern_applications_wait_for_them_but_all_wait_for_the_brokers) {
   brokers = clients = {"a"};
   finish();
