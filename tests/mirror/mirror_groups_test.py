@@ -214,19 +214,32 @@ class Access(PairTest):
         back("promote", "--wait")
         self.assertEqual(resources(east), {"*", new})
 
-    def test_the_source_opens_its_own_deleted_copies_but_not_the_trash_of_the_other_cluster(self) -> None:
+    def test_a_source_without_alter_neither_opens_the_trash_nor_removes_the_acls_that_were_set_here(self) -> None:
+        source, target = self.own(secured()), self.own(secured())
+        source.create(self.name)
+        target.create(own := f"{self.name}-own")
+        target.delete(target.create(trashed := f"{self.name}-trashed"))
+        allow(target, acl("mia", "DESCRIBE", "CLUSTER"), common := acl("bob", "READ", "TOPIC", own))
+        allow(source, common, acl("eve", "ALL", "TOPIC", trashed), acl("ann", "READ", "TOPIC", self.name))
+        mirror = self.mirror("--acls", source=source, target=target)
+        back = self.mirror("--source-config", login(), source=target, target=source, address=target.broker.at["LOGIN"])
+        mirror.copies(source.create(trashed))
+        for one in (back, mirror):
+            one("resume")
+            time.sleep(2)
+        wait(lambda: "topic purge" in str(mirror.status()["problems"]), "the mirror names the remedy")
+        self.assertEqual(principals(target), {"User:mia", "User:bob", "User:ann"})
+        target.command("topic", "purge", trashed)
+        wait(lambda: "User:eve" in principals(target), "the other ACL is copied")
+        source.demand("DeleteAcls", 2, Filters=[ANY_ACL])
+        wait(lambda: "User:ann" not in principals(target), "the copied ACLs are removed")
+        self.assertEqual(principals(target), {"User:mia", "User:bob"})
+
+    def test_a_standby_copies_a_prefix_although_its_trash_has_such_a_topic(self) -> None:
         east, west, forth, _ = self.pair("--acls", east=secured(), west=secured())
-        west.delete(west.create(own := f"{self.name}-own"))
-        forth.copies(copy := east.create(f"{self.name}-copy"))
-        for side in (east, west):
-            side.delete(copy)
-        forth.copies(east.create(own))
-        allow(east, acl("eve", "ALL", "TOPIC", own), acl("ann", "ALL", "TOPIC", copy, prefixed=True))
-        wait(lambda: principals(west), "the ACL is copied")
-        self.assertEqual(principals(west), {"User:ann"})
-        wait(lambda: "topic purge" in str(forth.status()["problems"]), "the mirror names the remedy")
-        west.command("topic", "purge", own)
-        wait(lambda: principals(west) == {"User:ann", "User:eve"}, "the other ACL is copied")
+        west.delete(west.create(f"{self.name}-old"))
+        allow(east, acl("ann", "ALL", "TOPIC", f"{self.name}-", prefixed=True))
+        wait(lambda: principals(west) and not forth.status()["problems"], "the ACL is copied")
 
     def test_a_common_quota_follows_the_new_primary_and_a_different_one_stays(self) -> None:
         def limit(side: Side, user: str, rate: float) -> None:

@@ -62,6 +62,8 @@ void handle_manage_mirrors(Services& services, RequestContext context, protocol:
   const std::string change = change_of_mirror(request);
   if (const auto denial = change.empty() ? access.deny(need) : access.deny_change(need, change))
     return reply.send(denial->as<ManageMirrorsResponse>());
+  // A client that may speak for another cluster can change this one's ACLs through a mirror.
+  if (!access.has(on_cluster(Operation::alter))) request.cluster_id.clear();
   mirror::Mirrors* const mirrors = mirrors_of(services);
   if (mirrors == nullptr)
     return reply.send(mirrors_answer(Error{Errc::timed_out, "the controller's broker is starting"}));

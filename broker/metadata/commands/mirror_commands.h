@@ -62,13 +62,15 @@ struct FollowAcls {
   std::vector<Acl> revoked{};                // The source had copied these from this cluster, and has deleted them.
   bool is_paired = false;                    // The source has a mirror of this cluster.
   std::set<std::string> copied_by_source{};  // the topics of that mirror, including promoted and deleted ones
-  std::set<Acl> on_own_resources{};          // those of `created` and `kept` that may also cover what this cluster owns
+  // The source has Alter on this cluster. No other source may change the ACLs that this cluster has set itself.
+  bool is_from_administrator = false;
 };
 
 // The same for quotas. One that was set or deleted here stays as it is.
 struct FollowQuotas {
   std::string mirror;
   std::map<QuotaEntity, QuotaLimits> quotas;
+  bool is_from_administrator = false;
 };
 
 struct ChangeMirrors {

@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "broker/metadata/config/schemas_config.h"
 #include "broker/metadata/controller/mirror_decisions.h"
-#include "broker/metadata/image/recovery.h"
 #include "broker/metadata/state/controller_state.h"
 
 namespace millrace::metadata {
@@ -73,16 +71,16 @@ Status add_change(Records& records, const ControllerState& state, const FollowAc
     if (following.has_copies && following.was_primary && exists(acl) && !at_source.contains(acl)) removed.insert(acl);
   }
   // What a primary and its standby both have follows the primary, also after they have switched.
-  // Any source can claim to be paired, whereas it needs Alter on this cluster to take over from it.
+  const bool adopts = (command.is_paired && command.is_from_administrator) || following.was_primary;
   for (const Acl& acl : at_source) {
-    const bool is_of_pair = command.is_paired && !(following.has_copies && command.on_own_resources.contains(acl));
-    if ((is_of_pair || following.was_primary || is_shared(acl)) && exists(acl) && listed.size() < kMirroredAccessMax)
-      listed.insert(acl);
+    if ((adopts || is_shared(acl)) && exists(acl) && listed.size() < kMirroredAccessMax) listed.insert(acl);
   }
   for (const Acl& acl : removed) add(records, AclRecord{acl, false});
   size_t count = (image.acls ? image.acls->all.size() : 0) - removed.size();
   for (const Acl& acl : command.created) {
-    if (!following.has_copies || exists(acl) || !listed.insert(acl).second) continue;
+    if (!following.has_copies || exists(acl)) continue;
+    // The new primary may have imposed a denial again that this cluster had lifted.
+    if (!listed.insert(acl).second && (acl.allows || !following.was_primary)) continue;
     // The mirror has left room for these, so another command has come between.
     if (count >= kAclsMax || listed.size() > kMirroredAccessMax) return Errc::conflict;
     // Because it is listed, it counts as deleted with the pattern.
@@ -117,7 +115,8 @@ Status add_change(Records& records, const ControllerState& state, const FollowQu
   for (const auto& [entity, limits] : command.quotas) {
     const QuotaLimits* const current = find(entity);
     if (current != nullptr && *current == limits) {
-      if ((following.was_primary || !following.has_copies) && listed.size() < kMirroredAccessMax) listed.insert(entity);
+      const bool adopts = following.was_primary || (!following.has_copies && command.is_from_administrator);
+      if (adopts && listed.size() < kMirroredAccessMax) listed.insert(entity);
     } else if (following.has_copies && current != nullptr) {
       if (listed.contains(entity)) add(records, ClientQuotaRecord{entity, limits});
     } else if (following.has_copies && !listed.contains(entity)) {
@@ -137,31 +136,6 @@ Status add_change(Records& records, const ControllerState& state, const FollowQu
   next.quotas.assign(listed.begin(), listed.end());
   add_mirror(records, *mirror, std::move(next));
   return ok();
-}
-
-void release_own_acls(Records& records, const ClusterImage& image, const std::string& name) {
-  const Mirror* const mirror = find_mirror(image, name);
-  if (mirror == nullptr || mirror->acls.empty() || !image.acls || following_of(image, *mirror).has_copies) return;
-  std::set<std::string_view> own;
-  for (const auto& [topic_name, topic] : image.topics()) {
-    const MirroredTopic* const entry = find_mirrored(image, topic->id);
-    const bool is_shared = is_internal_topic(topic_name) || topic_name == kSchemasTopic;
-    if (!is_shared && (entry == nullptr || entry->mirror != name)) own.insert(topic_name);
-  }
-  for (const auto& [id, topic] : recovery_of(image).trash) {
-    if (!topic->config.contains(kCopyId)) own.insert(topic->name);
-  }
-  Mirror next = *mirror;
-  std::erase_if(next.acls, [&](const Acl& acl) {
-    if (image.acls->all.find(acl) == nullptr) return false;
-    if (acl.name == "*") return !own.empty();
-    if (acl.type != ResourceType::topic) return !own.empty() && acl.is_prefix && !acl.allows;
-    const auto first = own.lower_bound(acl.name);
-    const bool covers_schemas = kSchemasTopic.starts_with(acl.name) && image.find_topic(kSchemasTopic) != nullptr;
-    return covers_schemas ||
-           (first != own.end() && (acl.is_prefix ? first->starts_with(acl.name) : *first == acl.name));
-  });
-  add_mirror(records, *mirror, std::move(next));
 }
 
 void release_mirrored_quotas(Records& records, const ClusterImage& image, const std::set<QuotaEntity>& changed) {

@@ -115,7 +115,6 @@ Status add_new_copy(Records& records, const ControllerState& state, const Follow
                       .source_id = command.source_id,
                       .since_ms = context.now.wall_ms,
                       .complete_ms = context.now.wall_ms});
-  release_own_acls(records, state.image(), command.mirror);
   return ok();
 }
 

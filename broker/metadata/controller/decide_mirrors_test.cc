@@ -128,31 +128,29 @@ TEST_F(MirrorDecisions, a_denial_that_two_sources_have_stays_for_the_topics_of_t
   }
 }
 
-TEST_F(MirrorDecisions, a_source_that_claims_to_be_paired_cannot_remove_the_acls_of_own_topics) {
-  for (const std::string name : {"t", "own"}) {
-    const Acl denial{.name = name, .principal = "User:eve", .host = "*", .allows = false};
-    cluster_.state.apply(cluster_.image().applied.next(), AclRecord{denial, true});
-    FollowAcls command{.mirror = "m", .created = {denial}, .is_paired = true};
-    if (name == "own") command.on_own_resources = {denial};
-    EXPECT_EQ(change(std::move(command)), "ok");
+TEST_F(MirrorDecisions, only_an_administrator_can_remove_the_acls_that_were_set_here) {
+  const Acl denial{.name = "own", .principal = "User:eve", .host = "*", .allows = false};
+  cluster_.state.apply(cluster_.image().applied.next(), AclRecord{denial, true});
+  for (const bool is_trusted : {false, true}) {
+    EXPECT_EQ(
+        change(FollowAcls{.mirror = "m", .created = {denial}, .is_paired = true, .is_from_administrator = is_trusted}),
+        "ok");
     EXPECT_EQ(change(FollowAcls{"m", {}}), "ok");
-    EXPECT_EQ(cluster_.image().acls && cluster_.image().acls->all.find(denial) != nullptr, name == "own");
+    EXPECT_EQ(cluster_.image().acls && cluster_.image().acls->all.find(denial) != nullptr, !is_trusted);
   }
 }
 
-TEST_F(MirrorDecisions, a_mirror_gives_up_the_acls_of_own_topics_when_it_has_a_copy_again) {
-  EXPECT_EQ(change(SetMirror{"n", std::nullopt, Mirror{.name = "n"}}), "ok");
-  std::vector<Acl> acls;
-  for (const char* const name : {"*", "t", "u"}) {
-    acls.push_back({.name = name, .principal = "User:eve", .host = "*", .allows = false});
-    cluster_.state.apply(cluster_.image().applied.next(), AclRecord{acls.back(), true});
+TEST_F(MirrorDecisions, a_former_primary_gets_a_denial_again_that_it_has_lifted) {
+  const Acl denial{.name = "t", .principal = "User:eve", .host = "*", .allows = false};
+  EXPECT_EQ(change(FollowAcls{"m", {denial}}), "ok");
+  cluster_.state.apply(cluster_.image().applied.next(), AclRecord{denial, false});
+  for (const int64_t told_at : {0, 1}) {
+    MirroredTopic next = entry();
+    next.told_at = Offset{told_at};
+    EXPECT_EQ(change(StepTopics{{{entry(), next}}}), "ok");
+    EXPECT_EQ(change(FollowAcls{"m", {denial}}), "ok");
+    EXPECT_EQ(cluster_.image().acls && cluster_.image().acls->all.find(denial) != nullptr, told_at > 0);
   }
-  EXPECT_EQ(change(FollowAcls{.mirror = "n", .created = {}, .kept = acls, .is_paired = true}), "ok");
-  EXPECT_EQ(find_mirror(cluster_.image(), "n")->acls, acls);
-  EXPECT_EQ(change(FollowTopic{"n", "u", Uuid::from_random(5, 6), Uuid(), {LeaderEpoch{0}}, ConfigValues(), 3}), "ok");
-  EXPECT_EQ(change(FollowAcls{"n", {}}), "ok");
-  ASSERT_TRUE(cluster_.image().acls);
-  for (const Acl& acl : acls) EXPECT_EQ(cluster_.image().acls->all.find(acl) != nullptr, acl.name != "u") << acl.name;
 }
 
 TEST_F(MirrorDecisions, what_a_standby_has_made_of_a_pattern_does_not_outlive_it) {

@@ -17,9 +17,6 @@ Status add_change(std::vector<machine::Record>& records, const ControllerState& 
                   const DecisionContext& context);
 Status add_change(std::vector<machine::Record>& records, const ControllerState& state, const FollowQuotas& command,
                   const DecisionContext& context);
-// The mirror creates a copy. If it has none yet, it may have adopted this cluster's own ACLs as the mirror of a
-// primary, and must give them up, because the source has not taken over from this cluster.
-void release_own_acls(std::vector<machine::Record>& records, const ClusterImage& image, const std::string& name);
 // A client has set these quotas, so they no longer follow the source of a mirror.
 void release_mirrored_quotas(std::vector<machine::Record>& records, const ClusterImage& image,
                              const std::set<QuotaEntity>& changed);

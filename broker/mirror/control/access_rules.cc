@@ -101,7 +101,8 @@ class Chooser {
     for (const Acl& acl : wide_denials_) narrow(acl, here_.copies, /*is_created=*/true);
     keep_copied_parts();
     for (const Acl& acl : here_.copied) {
-      if (!acl.allows && acl.type == ResourceType::topic && covers_one(acl, here_.promoted)) choose(acl, false);
+      const bool is_denial = !acl.allows && acl.type == ResourceType::topic && !here_.deleted.contains(acl);
+      if (is_denial && covers_one(acl, here_.promoted)) choose(acl, false);
     }
     fit_into_room();
     return std::move(choice_);
@@ -239,7 +240,6 @@ class Chooser {
     }
     for (auto& [need, acl, is_created] : all) {
       if (acl.allows && missing_denials_.has(acl)) continue;
-      if (may_cover_own(acl) || covers_trash(acl)) choice_.on_own_resources.insert(acl);
       (is_created ? choice_.created : choice_.kept).push_back(std::move(acl));
     }
   }

@@ -18,7 +18,7 @@
 // - A copied DENY stays while it covers a promoted topic.
 // - No fault of one ACL, and no limit, keeps a revocation from being copied. New ACLs never displace copied ones.
 // The controller adds two rules (metadata::FollowAcls). An ACL that was deleted here is not created again. Only a
-// source that has taken over from this cluster can remove the ACLs that this cluster has set on its own resources.
+// source that is an administrator of this cluster can remove the ACLs that were set here.
 namespace millrace::mirror {
 
 using Names = std::set<std::string, std::less<>>;
@@ -42,7 +42,6 @@ struct AccessHere {
 struct AclChoice {
   std::vector<metadata::Acl> created{};  // see metadata::FollowAcls
   std::vector<metadata::Acl> kept{};
-  std::set<metadata::Acl> on_own_resources{};
   Names narrowed{};       // the copies that have got ACLs of their own in place of a pattern
   std::string problem{};  // why some are left out
 };

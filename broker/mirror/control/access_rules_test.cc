@@ -101,7 +101,6 @@ TEST_F(AccessRules, the_trash_of_this_cluster_stays_closed_also_if_a_copy_has_th
   here_.trashed = {"shop"};
   const AclChoice choice = choose({{allow("ann", "*"), allow("bob", "shop"), deny("eve", "shop")}});
   EXPECT_THAT(choice.created, UnorderedElementsAre(allow("ann", "orders"), deny("eve", "shop")));
-  EXPECT_TRUE(choice.on_own_resources.contains(deny("eve", "shop")));
   EXPECT_THAT(choice.problem, HasSubstr("deleted topic shop"));
 }
 
@@ -125,7 +124,6 @@ TEST_F(AccessRules, a_wide_denial_is_narrowed_to_the_copies_and_the_permissions_
       choose_acls(spec, {{deny("*", "*"), on_group(deny("*", "*")), on_group(allow("ann", "shop>"))}}, here_);
   EXPECT_THAT(choice.created,
               UnorderedElementsAre(deny("*", "shop"), on_group(deny("*", "shop>")), on_group(allow("ann", "shop>"))));
-  EXPECT_THAT(choice.on_own_resources, UnorderedElementsAre(deny("*", "*"), on_group(deny("*", "*"))));
 }
 
 TEST_F(AccessRules, renaming_neither_makes_a_wildcard_nor_ends_a_denial_for_everyone) {
@@ -147,6 +145,8 @@ TEST_F(AccessRules, a_promoted_topic_keeps_its_acls_and_gets_no_new_permission) 
   const AclChoice choice = choose({{allow("ann", "*"), allow("bob", "shop")}});
   EXPECT_THAT(choice.created, IsEmpty());
   EXPECT_THAT(choice.kept, UnorderedElementsAre(allow("ann", "*"), allow("bob", "shop"), deny("eve", "shop")));
+  here_.deleted = {deny("eve", "shop")};
+  EXPECT_THAT(choose({}).kept, IsEmpty());
 }
 
 TEST_F(AccessRules, an_invalid_denial_removes_only_the_permissions_that_it_limits) {

@@ -100,6 +100,16 @@ std::shared_ptr<Watch> Admin::find(const std::string& name, bool wakes) {
   return found->second.watch();
 }
 
+void Admin::note_administrator(const std::string& cluster_id) {
+  const metadata::ImagePointer image = context_.image();
+  for (auto& [name, driver] : drivers_) {
+    const Mirror* const mirror = find_mirror(*image, name);
+    if (mirror == nullptr || mirror->source_cluster != cluster_id) continue;
+    if (!driver.watch()->is_source_administrator()) driver.wake();
+    driver.watch()->administered_at = context_.clock->now();
+  }
+}
+
 std::vector<Response::MirrorStatus> Admin::statuses() const {
   const metadata::ImagePointer image = context_.image();
   std::vector<Response::MirrorStatus> all;
@@ -261,6 +271,7 @@ Task<Result<Response>> Admin::serve(Request request, std::string listener) {
   const auto action = static_cast<MirrorAction>(request.action);
   const std::shared_ptr<Watch> watch = find(request.name, false);
   if (!context_.is_controller()) co_return Errc::not_controller;
+  if (!request.cluster_id.empty()) note_administrator(request.cluster_id);
   Response response;
   if (action == MirrorAction::hand_over) co_return co_await hand_over(request, std::move(listener));
   if (action == MirrorAction::create || action == MirrorAction::put) {

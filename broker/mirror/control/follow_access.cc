@@ -43,16 +43,14 @@ Task<Result<SourceAcls>> read_acls(Source& source) {
   co_return acls;
 }
 
-// Leaves out the deleted copies. A source that has taken over from this cluster is its administrator anyway.
-Names own_trash(const metadata::ClusterImage& image, const Mirror& mirror) {
-  const auto was_told = [](const MirroredTopic* entry) { return entry->told_at > Offset{0}; };
+// A topic whose origin is no longer known counts as this cluster's own. An administrator may open the trash anyway.
+Names own_trash(const Watch& watch, const metadata::ClusterImage& image) {
   Names names;
-  if (std::ranges::any_of(topics_of(image, mirror.name), was_told)) return names;
+  if (watch.is_source_administrator()) return names;
   for (const auto& [id, topic] : recovery_of(image).trash) {
     const MirroredTopic* const entry = find_mirrored(image, id);
     const bool was_copy =
-        entry != nullptr ? entry->mirror == mirror.name && entry->role() == metadata::MirrorRole::copy
-                         : topic->config.contains(metadata::kCopyId) && !topic->config.contains(metadata::kFirstEpoch);
+        entry != nullptr && entry->mirror == watch.name && entry->role() == metadata::MirrorRole::copy;
     if (!was_copy && topic->successor.is_zero()) names.insert(topic->name);
   }
   return names;
@@ -60,13 +58,16 @@ Names own_trash(const metadata::ClusterImage& image, const Mirror& mirror) {
 
 AccessHere access_here(const Watch& watch, const Spec& spec, const metadata::ClusterImage& image,
                        const Mirror& mirror) {
-  AccessHere here{.trashed = own_trash(image, mirror), .copied = {mirror.acls.begin(), mirror.acls.end()}};
+  AccessHere here{.trashed = own_trash(watch, image), .copied = {mirror.acls.begin(), mirror.acls.end()}};
   for (const auto& [name, topic] : image.topics()) {
     const MirroredTopic* const entry = find_mirrored(image, topic->id);
     const bool is_of_mirror = entry != nullptr && entry->mirror == mirror.name;
     // The patterns cover the first two at the source as well, and the authorizer protects the third like its topic.
     if (!is_of_mirror && (metadata::is_internal_topic(name) || name == metadata::kSchemasTopic)) continue;
-    if (acl::topic_of_saved(name)) continue;
+    if (const auto original = acl::topic_of_saved(name)) {
+      if (here.own_topics.contains(*original) && !here.promoted.contains(*original)) here.own_topics.insert(name);
+      continue;
+    }
     const bool is_copy = is_of_mirror && entry->role() == metadata::MirrorRole::copy;
     (is_copy ? here.copies : here.own_topics).insert(name);
     if (is_of_mirror && !is_copy) here.promoted.insert(name);
@@ -99,6 +100,7 @@ Task<Status> follow_acls(Watch& watch, Source& source) {
   const Spec& spec = source.access().spec;
   AclChoice choice = choose_acls(spec, acls, access_here(watch, spec, *image, *mirror));
   metadata::FollowAcls command{watch.name, std::move(choice.created), std::move(choice.kept), {}, !mirrors.empty()};
+  command.is_from_administrator = watch.is_source_administrator();
   for (const Response::MirrorStatus& back : mirrors) {
     for (const Response::TopicStatus& topic : back.topics) {
       if (topic.state != protocol::mirror_state::kSkipped) command.copied_by_source.insert(topic.name);
@@ -156,7 +158,8 @@ Task<Status> follow_quotas(Watch& watch, Source& source) {
   CO_TRY_ASSIGN(const protocol::DescribeClientQuotasResponse response,
                 co_await source.call(Source::kAnyBroker, request));
   CO_TRY(check_code(response.error_code, "reading the quotas", response.error_message));
-  metadata::FollowQuotas command{watch.name, quotas_in(source.access().spec, response)};
+  metadata::FollowQuotas command{watch.name, quotas_in(source.access().spec, response),
+                                 watch.is_source_administrator()};
   Task<Status> changed = change(watch.context, {std::move(command)});
   co_return co_await changed;
 }

@@ -173,7 +173,7 @@ Plan plan(const Watch& watch, const Spec& spec, const metadata::ClusterImage& im
           is_registry_topic(name, watch.context.config)
               ? "this cluster's schema registry has its own topic; import the source's schemas with --schemas-url and "
                 "--schemas-context, or exclude the topic from the mirror"
-              : "this cluster has another topic of that name; delete it, or exclude it from the mirror";
+              : "this cluster has another topic of that name; delete and purge it, or exclude it from the mirror";
   }
   return result;
 }

@@ -235,6 +235,7 @@ Task<Result<std::vector<Response::MirrorStatus>>> mirrors_at_source(Watch& watch
   if (!watch.source_has_mirrors) co_return std::vector<Response::MirrorStatus>();
   Request request;
   request.action = static_cast<int8_t>(protocol::MirrorAction::list);
+  request.cluster_id = watch.context.image()->cluster_id;
   CO_TRY_ASSIGN(Response response, co_await source.call(Source::kAnyBroker, request));
   const Status listed = check_code(response.error_code, "listing the source's mirrors", response.error_message);
   if (!listed && listed.error().code != Errc::permission_denied) co_return listed.error();
