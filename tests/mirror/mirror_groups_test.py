@@ -2,7 +2,7 @@
 
 import time
 
-from tests.mirror.pairs import PairTest, disaster  # This comes first, because it switches to the newer clients.
+from tests.mirror.pairs import PairTest, crash, disaster  # This comes first, because it switches to the newer clients.
 
 from tests.support.admin_wire import Admin
 from tests.mirror.copy_test import allow, login, secured
@@ -231,15 +231,37 @@ class Access(PairTest):
         self.assertEqual(principals(target), {"User:mia", "User:bob", "User:ann"})
         target.command("topic", "purge", trashed)
         wait(lambda: "User:eve" in principals(target), "the other ACL is copied")
+        allow(target, second := acl("bob", "READ", "TOPIC", self.name))
+        allow(source, second)
+        wait(lambda: "set in both clusters" in str(mirror.status()["problems"]), "the mirror reports the common ACL")
         source.demand("DeleteAcls", 2, Filters=[ANY_ACL])
         wait(lambda: "User:ann" not in principals(target), "the copied ACLs are removed")
         self.assertEqual(principals(target), {"User:mia", "User:bob"})
 
-    def test_a_standby_copies_a_prefix_although_its_trash_has_such_a_topic(self) -> None:
+    def test_a_standby_opens_its_deleted_copies_but_not_the_rest_of_its_trash(self) -> None:
         east, west, forth, _ = self.pair("--acls", east=secured(), west=secured())
-        west.delete(west.create(f"{self.name}-old"))
-        allow(east, acl("ann", "ALL", "TOPIC", f"{self.name}-", prefixed=True))
-        wait(lambda: principals(west) and not forth.status()["problems"], "the ACL is copied")
+        west.delete(west.create(own := f"{self.name}-own"))
+        forth.copies(copy := east.create(f"{self.name}-copy"))
+        for side in (west, east):
+            side.delete(copy)
+        wait(lambda: not forth.topic(copy), "the mirror has forgotten the copy")
+        allow(east, acl("eve", "ALL", "TOPIC", own), acl("ann", "ALL", "TOPIC", copy, prefixed=True))
+        wait(lambda: principals(west), "the ACL is copied")
+        self.assertEqual(principals(west), {"User:ann"})
+
+    def test_a_common_acl_follows_the_primary_after_a_needless_promotion_and_a_restart(self) -> None:
+        east, west, forth, back = self.pair("--acls", east=secured(), west=secured())
+        back("resume")
+        time.sleep(2)  # The mirror of east sees that it is the primary.
+        back("promote", "--force")  # It has nothing to promote, and must go on.
+        crash(west)
+        west.start()
+        for side in (west, east):
+            allow(side, acl("ann", "READ", "TOPIC", self.name))
+        time.sleep(12)
+        self.assertEqual(forth.status()["problems"], [])
+        east.demand("DeleteAcls", 2, Filters=[ANY_ACL])
+        wait(lambda: not principals(west), "the revocation arrives")
 
     def test_a_common_quota_follows_the_new_primary_and_a_different_one_stays(self) -> None:
         def limit(side: Side, user: str, rate: float) -> None:

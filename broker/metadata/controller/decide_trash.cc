@@ -7,6 +7,7 @@
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/level_in_use.h"
 #include "broker/metadata/image/live_store.h"
+#include "broker/metadata/image/mirrors.h"
 #include "broker/metadata/image/trash_size.h"
 #include "broker/metadata/placement/placement.h"
 #include "broker/metadata/state/controller_state.h"
@@ -112,6 +113,9 @@ bool add_to_trash(std::vector<machine::Record>& records, const ClusterImage& ima
     }
     entry.last_epoch = std::max(entry.last_epoch, partition.leader_epoch);
   }
+  entry.config.erase(std::string(kDeletedCopyOf));
+  if (mirror_role(image, topic.id) == MirrorRole::copy)
+    entry.config.emplace(kDeletedCopyOf, find_mirrored(image, topic.id)->mirror);
   note_size(entry, loads.of(topic.id), context.now.monotonic);
   add_level_in_use(records, image, kTieringLevel);
   add(records, TrashRecord{topic.id, std::move(entry)});
@@ -175,6 +179,7 @@ Status add_change(std::vector<machine::Record>& records, const ClusterImage& ima
   TopicImage topic{.id = context.new_uuid(), .name = command.name, .partitions = {}, .config = trashed->config};
   topic.config[std::string(kFirstEpoch)] = std::to_string(trashed->last_epoch.value() + 1);
   topic.config.erase(std::string(kDeletedBytes));
+  topic.config.erase(std::string(kDeletedCopyOf));
   if (find_restore(image, restore_id_of(topic)) == nullptr) topic.config.erase(std::string(kRestoreId));
   for (size_t i = 0; i < trashed->partitions.size(); ++i) {
     TRY_ASSIGN(topic.partitions.emplace_back(), revived_partition(image, *trashed, i, context.now.wall_ms));

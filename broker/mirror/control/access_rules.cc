@@ -102,7 +102,8 @@ class Chooser {
     keep_copied_parts();
     for (const Acl& acl : here_.copied) {
       const bool is_denial = !acl.allows && acl.type == ResourceType::topic && !here_.deleted.contains(acl);
-      if (is_denial && covers_one(acl, here_.promoted)) choose(acl, false);
+      if (is_denial && covers_one(acl, here_.is_copied_by_source ? here_.own_topics : here_.promoted))
+        choose(acl, false);
     }
     fit_into_room();
     return std::move(choice_);
@@ -125,7 +126,7 @@ class Chooser {
       return;
     }
     const bool is_too_wide = may_cover_own(acl) || covers_trash(acl);
-    if (covers_trash(acl) && !here_.copied.contains(acl)) {
+    if (covers_trash(acl) && !here_.copied.contains(acl) && !here_.copies.empty()) {
       choice_.problem = "a permission of " + acl.principal +
                         " is narrowed or left out, because it covers the deleted topic " +
                         *here_.trashed.lower_bound(stem_of(acl)) + "; remove that with `millrace topic purge`";

@@ -15,10 +15,10 @@
 // - An ALLOW comes with every DENY that overlaps it. If such a DENY cannot be copied, the ALLOW is removed.
 // - No new DENY covers what this cluster owns, except where a copied ALLOW does. A pattern that would is narrowed to
 //   the copies and to the ALLOWs that it limits.
-// - A copied DENY stays while it covers a promoted topic.
+// - A copied DENY stays while it covers a promoted topic, or any own topic if the source also copies this cluster.
 // - No fault of one ACL, and no limit, keeps a revocation from being copied. New ACLs never displace copied ones.
-// The controller adds two rules (metadata::FollowAcls). An ACL that was deleted here is not created again. Only a
-// source that is an administrator of this cluster can remove the ACLs that were set here.
+// The controller adds two rules (metadata::FollowAcls). A copied ALLOW that was deleted here is not created again. Only
+// a source that is an administrator of this cluster can remove the ACLs that were set here.
 namespace millrace::mirror {
 
 using Names = std::set<std::string, std::less<>>;
@@ -36,6 +36,7 @@ struct AccessHere {
   Names groups{};      // of the source, that the mirror selects
   std::set<metadata::Acl> copied{};
   std::set<metadata::Acl> deleted{};  // those of `copied` that do not exist
+  bool is_copied_by_source = false;   // the source is also the standby of some topics
   size_t room = metadata::kMirroredAccessMax;
 };
 

@@ -149,6 +149,13 @@ TEST_F(AccessRules, a_promoted_topic_keeps_its_acls_and_gets_no_new_permission) 
   EXPECT_THAT(choose({}).kept, IsEmpty());
 }
 
+TEST_F(AccessRules, a_primary_that_copies_a_topic_of_its_standby_keeps_the_denials_of_its_own_topics) {
+  here_.own_topics = {"private"};
+  here_.copied = {deny("eve", "private"), deny("eve", "shop")};
+  here_.is_copied_by_source = true;
+  EXPECT_THAT(choose({}).kept, UnorderedElementsAre(deny("eve", "private")));
+}
+
 TEST_F(AccessRules, an_invalid_denial_removes_only_the_permissions_that_it_limits) {
   here_.copied = {allow("ann", "orders"), allow("gone", "orders")};
   const AclChoice choice =

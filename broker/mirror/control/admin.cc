@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <list>
+#include <utility>
 
 #include "broker/metadata/config/schemas_config.h"
 #include "broker/metadata/image/features.h"
@@ -105,8 +106,7 @@ void Admin::note_administrator(const std::string& cluster_id) {
   for (auto& [name, driver] : drivers_) {
     const Mirror* const mirror = find_mirror(*image, name);
     if (mirror == nullptr || mirror->source_cluster != cluster_id) continue;
-    if (!driver.watch()->is_source_administrator()) driver.wake();
-    driver.watch()->administered_at = context_.clock->now();
+    if (!std::exchange(driver.watch()->is_source_administrator, true)) driver.wake();
   }
 }
 

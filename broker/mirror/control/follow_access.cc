@@ -6,6 +6,7 @@
 #include "broker/metadata/image/quota_entities.h"
 #include "broker/metadata/image/recovery.h"
 #include "broker/metadata/image/topic_name.h"
+#include "broker/metadata/image/trash_size.h"
 #include "broker/mirror/control/access_rules.h"
 #include "broker/mirror/control/tasks.h"
 #include "broker/protocol/messages/describe_acls.h"
@@ -43,22 +44,30 @@ Task<Result<SourceAcls>> read_acls(Source& source) {
   co_return acls;
 }
 
-// A topic whose origin is no longer known counts as this cluster's own. An administrator may open the trash anyway.
-Names own_trash(const Watch& watch, const metadata::ClusterImage& image) {
+Names own_trash(const metadata::ClusterImage& image, const std::string& mirror) {
   Names names;
-  if (watch.is_source_administrator()) return names;
   for (const auto& [id, topic] : recovery_of(image).trash) {
-    const MirroredTopic* const entry = find_mirrored(image, id);
-    const bool was_copy =
-        entry != nullptr && entry->mirror == watch.name && entry->role() == metadata::MirrorRole::copy;
+    const auto origin = topic->config.find(metadata::kDeletedCopyOf);
+    const bool was_copy = origin != topic->config.end() && origin->second == mirror;
     if (!was_copy && topic->successor.is_zero()) names.insert(topic->name);
   }
   return names;
 }
 
+// Whether the primary would revoke an ACL in vain, because it was set here too and the mirror may not adopt it.
+bool lacks_trust(const Watch& watch, const metadata::ClusterImage& image, const AccessHere& here,
+                 const metadata::FollowAcls& command) {
+  const auto was_told = [](const MirroredTopic* entry) { return entry->told_at > Offset{0}; };
+  const auto is_own = [&](const Acl& acl) {
+    return !here.copied.contains(acl) && image.acls && image.acls->all.find(acl) != nullptr;
+  };
+  return command.is_paired && !command.is_from_administrator && std::ranges::any_of(command.created, is_own) &&
+         !here.copies.empty() && std::ranges::none_of(topics_of(image, watch.name), was_told);
+}
+
 AccessHere access_here(const Watch& watch, const Spec& spec, const metadata::ClusterImage& image,
                        const Mirror& mirror) {
-  AccessHere here{.trashed = own_trash(watch, image), .copied = {mirror.acls.begin(), mirror.acls.end()}};
+  AccessHere here{.trashed = own_trash(image, mirror.name), .copied = {mirror.acls.begin(), mirror.acls.end()}};
   for (const auto& [name, topic] : image.topics()) {
     const MirroredTopic* const entry = find_mirrored(image, topic->id);
     const bool is_of_mirror = entry != nullptr && entry->mirror == mirror.name;
@@ -78,6 +87,7 @@ AccessHere access_here(const Watch& watch, const Spec& spec, const metadata::Clu
   for (const Acl& acl : mirror.acls) {
     if (!image.acls || image.acls->all.find(acl) == nullptr) here.deleted.insert(acl);
   }
+  here.is_copied_by_source = watch.is_copied_by_source;
   size_t others = 0;
   if (image.acls) {
     for (const auto& each : image.acls->all) others += here.copied.contains(each.first) ? 0U : 1U;
@@ -98,9 +108,15 @@ Task<Status> follow_acls(Watch& watch, Source& source) {
   const Mirror* const mirror = find_mirror(*image, watch.name);
   if (mirror == nullptr) co_return Errc::conflict;
   const Spec& spec = source.access().spec;
-  AclChoice choice = choose_acls(spec, acls, access_here(watch, spec, *image, *mirror));
+  const AccessHere here = access_here(watch, spec, *image, *mirror);
+  AclChoice choice = choose_acls(spec, acls, here);
   metadata::FollowAcls command{watch.name, std::move(choice.created), std::move(choice.kept), {}, !mirrors.empty()};
-  command.is_from_administrator = watch.is_source_administrator();
+  command.is_from_administrator = watch.is_source_administrator;
+  if (choice.problem.empty() && lacks_trust(watch, *image, here, command)) {
+    choice.problem =
+        "those that were set in both clusters do not follow the source, because its mirror has not reached this "
+        "cluster with the permission Alter";
+  }
   for (const Response::MirrorStatus& back : mirrors) {
     for (const Response::TopicStatus& topic : back.topics) {
       if (topic.state != protocol::mirror_state::kSkipped) command.copied_by_source.insert(topic.name);
@@ -158,8 +174,7 @@ Task<Status> follow_quotas(Watch& watch, Source& source) {
   CO_TRY_ASSIGN(const protocol::DescribeClientQuotasResponse response,
                 co_await source.call(Source::kAnyBroker, request));
   CO_TRY(check_code(response.error_code, "reading the quotas", response.error_message));
-  metadata::FollowQuotas command{watch.name, quotas_in(source.access().spec, response),
-                                 watch.is_source_administrator()};
+  metadata::FollowQuotas command{watch.name, quotas_in(source.access().spec, response), watch.is_source_administrator};
   Task<Status> changed = change(watch.context, {std::move(command)});
   co_return co_await changed;
 }

@@ -177,8 +177,9 @@ Task<Status> Promotion::commit(std::vector<TopicStep> steps) {
 // Waits a moment until the topics are writable and the source knows. The background task does the rest.
 Task<Status> Promotion::finish() {
   const metadata::ImagePointer image = context_.image();
+  const bool is_idle_primary = watch_.is_copied_by_source && topics_of(*image, watch_.name).empty();
   if (const Mirror* const mirror = find_mirror(*image, watch_.name);
-      mirror != nullptr && is_for_all(request_) && read_only_.empty()) {
+      mirror != nullptr && is_for_all(request_) && read_only_.empty() && !is_idle_primary) {
     Mirror next = *mirror;
     next.is_finished = true;
     if (!mirror->is_finished) {

@@ -73,11 +73,6 @@ struct Watch {
   Task<SurveyPointer> survey();
   // Keeps the error of a recurring task for the status, and logs it once.
   void note(const std::string& task, const Status& outcome);
-  // Whether a mirror of the source has lately called this cluster with Alter on it, as that of a primary or standby
-  // does.
-  bool is_source_administrator() const {
-    return administered_at && context.clock->now() - *administered_at < std::chrono::minutes(5);
-  }
 
   const Context& context;
   SettingsStore& settings;
@@ -88,8 +83,8 @@ struct Watch {
   bool lacks_settings = false;
   bool has_reached_source = false;
   bool source_has_mirrors = false;
-  std::optional<TimePoint> administered_at;
-  bool is_copied_by_source = false;  // the source is the standby of some selected topics
+  bool is_source_administrator = false;  // a mirror of the source has called this cluster with Alter on it
+  bool is_copied_by_source = false;      // the source is the standby of some selected topics
   bool knows_topics = false;
   std::map<std::string, std::string> skipped;  // topics, with the reasons
   std::map<Uuid, std::string> topic_problems;
