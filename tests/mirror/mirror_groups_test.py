@@ -238,16 +238,29 @@ class Access(PairTest):
         wait(lambda: "User:ann" not in principals(target), "the copied ACLs are removed")
         self.assertEqual(principals(target), {"User:mia", "User:bob"})
 
-    def test_a_standby_opens_its_deleted_copies_but_not_the_rest_of_its_trash(self) -> None:
-        east, west, forth, _ = self.pair("--acls", east=secured(), west=secured())
-        west.delete(west.create(own := f"{self.name}-own"))
-        forth.copies(copy := east.create(f"{self.name}-copy"))
-        for side in (west, east):
+    def test_the_trash_narrows_the_acls_of_a_source_unless_it_has_that_sources_topic(self) -> None:
+        first, second, target = (self.own(secured()) for _ in range(3))
+        for source in (first, second):
+            source.create(f"{self.name}-{source.id}")
+        mirror = self.mirror("--acls", source=first, target=target)
+        mirror.copies(copy := first.create(f"{self.name}-copy"), f"{self.name}-{first.id}")
+        for side in (target, first):
             side.delete(copy)
-        wait(lambda: not forth.topic(copy), "the mirror has forgotten the copy")
-        allow(east, acl("eve", "ALL", "TOPIC", own), acl("ann", "ALL", "TOPIC", copy, prefixed=True))
-        wait(lambda: principals(west), "the ACL is copied")
-        self.assertEqual(principals(west), {"User:ann"})
+        wait(lambda: not mirror.topic(copy), "the mirror has forgotten the copy")
+        allow(first, acl("ann", "ALL", "TOPIC", copy, prefixed=True))
+        wait(lambda: principals(target) == {"User:ann"}, "the ACL is copied")
+        mirror("delete", "--force")
+        allow(second, acl("eve", "ALL", "TOPIC", copy))
+        mirror = self.mirror("--acls", source=second, target=target)
+        wait(lambda: "topic purge" in str(mirror.status()["problems"]), "the mirror leaves the ACL out")
+        self.assertEqual(principals(target), {"User:ann"})
+
+    def test_a_former_primary_does_not_narrow_a_prefix_for_its_trash(self) -> None:
+        east, west, forth, _ = self.pair("--acls", east=secured(), west=secured())
+        east.delete(east.create(f"{self.name}-old"))
+        forth("promote", "--wait")
+        allow(west, acl("ann", "ALL", "TOPIC", f"{self.name}-", prefixed=True))
+        wait(lambda: principals(east), "the ACL is copied")
 
     def test_a_common_acl_follows_the_primary_after_a_needless_promotion_and_a_restart(self) -> None:
         east, west, forth, back = self.pair("--acls", east=secured(), west=secured())

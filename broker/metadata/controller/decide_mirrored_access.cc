@@ -27,6 +27,12 @@ Following following_of(const ClusterImage& image, const Mirror& mirror) {
   return following;
 }
 
+bool has_topics(const ClusterImage& image, const Mirror& mirror) {
+  const auto& topics = mirrors_of(image).topics;
+  return std::any_of(topics.begin(), topics.end(),
+                     [&](const auto& each) { return each.second->mirror == mirror.name; });
+}
+
 // Whether the source may have made the ACL of a pattern of this cluster. It does so only for its copies of topics.
 bool may_be_narrowed(const ClusterImage& image, const FollowAcls& command, const Following& following, const Acl& acl) {
   if (acl.type != ResourceType::topic) return false;
@@ -52,11 +58,15 @@ Status add_change(Records& records, const ControllerState& state, const FollowAc
   const auto exists = [&](const Acl& acl) { return image.acls && image.acls->all.find(acl) != nullptr; };
   std::set<Acl> at_source(command.created.begin(), command.created.end());
   at_source.insert(command.kept.begin(), command.kept.end());
-  // A denial that several sources have stays until the last of them has lifted it.
+  // A denial that several sources have stays until the last of them has lifted it. A primary's mirror of its standby
+  // only sees this cluster's own denials again.
+  std::vector<const Mirror*> others;
+  for (const auto& [name, other] : mirrors_of(image).by_name) {
+    if (name != mirror->name && !other->acls.empty() && has_topics(image, *other)) others.push_back(other.get());
+  }
   const auto is_shared = [&](const Acl& acl) {
-    const auto& all = mirrors_of(image).by_name;
-    return !acl.allows && std::any_of(all.begin(), all.end(), [&](const auto& other) {
-      return other.first != mirror->name && std::ranges::binary_search(other.second->acls, acl);
+    return !acl.allows && std::ranges::any_of(others, [&](const Mirror* other) {
+      return std::ranges::binary_search(other->acls, acl);
     });
   };
   std::set<Acl> listed, removed;
@@ -72,8 +82,12 @@ Status add_change(Records& records, const ControllerState& state, const FollowAc
   }
   // What a primary and its standby both have follows the primary, also after they have switched.
   const bool adopts = (command.is_paired && command.is_from_administrator) || following.was_primary;
-  for (const Acl& acl : at_source) {
-    if ((adopts || is_shared(acl)) && exists(acl) && listed.size() < kMirroredAccessMax) listed.insert(acl);
+  const auto adopt = [&](const Acl& acl) {
+    if (exists(acl) && listed.size() < kMirroredAccessMax) listed.insert(acl);
+  };
+  if (adopts) std::ranges::for_each(at_source, adopt);
+  for (const Acl& acl : command.created) {
+    if (is_shared(acl)) adopt(acl);
   }
   for (const Acl& acl : removed) add(records, AclRecord{acl, false});
   size_t count = (image.acls ? image.acls->all.size() : 0) - removed.size();

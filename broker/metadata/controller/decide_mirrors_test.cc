@@ -118,14 +118,38 @@ TEST_F(MirrorDecisions, a_denial_that_two_sources_have_stays_for_the_topics_of_t
   for (const bool is_deleted : {true, false}) {
     const Acl denial{.name = "*", .principal = is_deleted ? "Group:a" : "Group:b", .host = "*", .allows = false};
     EXPECT_EQ(change(SetMirror{"n", std::nullopt, Mirror{.name = "n"}}), "ok");
+    const Uuid id = Uuid::from_random(5, is_deleted ? 6 : 7);
+    EXPECT_EQ(change(FollowTopic{"n", denial.principal.substr(6), id, Uuid(), {LeaderEpoch{0}}, ConfigValues(), 3}),
+              "ok");
     EXPECT_EQ(change(FollowAcls{"m", {denial}}), "ok");
     EXPECT_EQ(change(FollowAcls{"n", {denial}}), "ok");
     if (is_deleted) {
+      MirroredTopic promoted = *find_mirrored(cluster_.image(), id);
+      promoted.stage = Stage::promoted;
+      EXPECT_EQ(change(StepTopics{{{*find_mirrored(cluster_.image(), id), promoted}}}), "ok");
       EXPECT_EQ(change(SetMirror{"n", *find_mirror(cluster_.image(), "n"), std::nullopt}), "ok");
     }
     EXPECT_EQ(change(FollowAcls{"m", {}}), "ok");
     EXPECT_NE(cluster_.image().acls->all.find(denial), nullptr) << is_deleted;
   }
+}
+
+TEST_F(MirrorDecisions, a_denial_is_not_held_by_a_standby_or_by_a_source_that_could_not_create_it) {
+  const Acl denial{.name = "t", .principal = "User:eve", .host = "*", .allows = false};
+  EXPECT_EQ(change(SetMirror{"n", std::nullopt, Mirror{.name = "n"}}), "ok");
+  const auto is_lifted_beside = [&](FollowAcls other) {
+    EXPECT_EQ(change(FollowAcls{"m", {denial}}), "ok");
+    EXPECT_EQ(change(std::move(other)), "ok");
+    EXPECT_EQ(change(FollowAcls{"m", {}}), "ok");
+    EXPECT_EQ(change(FollowAcls{"n", {}}), "ok");
+    return !cluster_.image().acls || cluster_.image().acls->all.find(denial) == nullptr;
+  };
+  EXPECT_TRUE(is_lifted_beside(
+      {.mirror = "n", .created = {}, .kept = {denial}, .is_paired = true, .is_from_administrator = true}));
+  EXPECT_EQ(change(FollowTopic{"n", "u", Uuid::from_random(5, 6), Uuid(), {LeaderEpoch{0}}, ConfigValues(), 3}), "ok");
+  EXPECT_EQ(change(FollowAcls{"m", {denial}}), "ok");
+  EXPECT_EQ(change(FollowAcls{.mirror = "n", .created = {}, .kept = {denial}}), "ok");
+  EXPECT_TRUE(find_mirror(cluster_.image(), "n")->acls.empty());
 }
 
 TEST_F(MirrorDecisions, only_an_administrator_can_remove_the_acls_that_were_set_here) {

@@ -115,7 +115,7 @@ bool add_to_trash(std::vector<machine::Record>& records, const ClusterImage& ima
   }
   entry.config.erase(std::string(kDeletedCopyOf));
   if (mirror_role(image, topic.id) == MirrorRole::copy)
-    entry.config.emplace(kDeletedCopyOf, find_mirrored(image, topic.id)->mirror);
+    entry.config.emplace(kDeletedCopyOf, find_mirror(image, find_mirrored(image, topic.id)->mirror)->source_cluster);
   note_size(entry, loads.of(topic.id), context.now.monotonic);
   add_level_in_use(records, image, kTieringLevel);
   add(records, TrashRecord{topic.id, std::move(entry)});

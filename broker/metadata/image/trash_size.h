@@ -9,7 +9,7 @@ namespace millrace::metadata {
 // A hidden entry of the configuration of a topic in the trash. It has the size of the records that were not uploaded,
 // as the leaders had last reported it. It is absent if some of them had not.
 inline constexpr std::string_view kDeletedBytes = "millrace.controller.deleted.bytes";
-// Another such entry names the mirror that was copying the topic when it was deleted.
+// Another such entry has the ID of the cluster from which a mirror was copying the topic when it was deleted.
 inline constexpr std::string_view kDeletedCopyOf = "millrace.controller.deleted.copy.of";
 
 // Estimates the size of a deleted topic's records in bytes. Returns -1 if it is unknown.

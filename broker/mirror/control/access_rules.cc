@@ -102,8 +102,8 @@ class Chooser {
     keep_copied_parts();
     for (const Acl& acl : here_.copied) {
       const bool is_denial = !acl.allows && acl.type == ResourceType::topic && !here_.deleted.contains(acl);
-      if (is_denial && covers_one(acl, here_.is_copied_by_source ? here_.own_topics : here_.promoted))
-        choose(acl, false);
+      const Names& guarded = here_.is_copied_by_source ? here_.own_topics : here_.promoted;
+      if (is_denial && (covers_one(acl, guarded) || covers_trash(acl))) choose(acl, false);
     }
     fit_into_room();
     return std::move(choice_);

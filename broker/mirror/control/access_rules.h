@@ -7,7 +7,7 @@
 #include "broker/metadata/commands/mirror_commands.h"
 #include "broker/mirror/spec.h"
 
-// Chooses the ACLs of the source that a mirror copies. Pure. Nobody gains access through a mirror:
+// Chooses the ACLs of the source that a mirror copies. Pure. They must not reach the resources of other teams:
 // - No new ALLOW covers a topic that this cluster owns, even in the trash. A pattern that would is copied as one ACL
 //   for each copy.
 // - If this cluster has topics of its own, no new ALLOW covers groups that the mirror does not select, or all
@@ -15,7 +15,8 @@
 // - An ALLOW comes with every DENY that overlaps it. If such a DENY cannot be copied, the ALLOW is removed.
 // - No new DENY covers what this cluster owns, except where a copied ALLOW does. A pattern that would is narrowed to
 //   the copies and to the ALLOWs that it limits.
-// - A copied DENY stays while it covers a promoted topic, or any own topic if the source also copies this cluster.
+// - A copied DENY stays while it covers a promoted or trashed topic, or any own topic if the source also copies this
+// cluster.
 // - No fault of one ACL, and no limit, keeps a revocation from being copied. New ACLs never displace copied ones.
 // The controller adds two rules (metadata::FollowAcls). A copied ALLOW that was deleted here is not created again. Only
 // a source that is an administrator of this cluster can remove the ACLs that were set here.

@@ -102,6 +102,8 @@ TEST_F(AccessRules, the_trash_of_this_cluster_stays_closed_also_if_a_copy_has_th
   const AclChoice choice = choose({{allow("ann", "*"), allow("bob", "shop"), deny("eve", "shop")}});
   EXPECT_THAT(choice.created, UnorderedElementsAre(allow("ann", "orders"), deny("eve", "shop")));
   EXPECT_THAT(choice.problem, HasSubstr("deleted topic shop"));
+  here_.copied = {deny("eve", "shop"), deny("eve", "orders")};
+  EXPECT_THAT(choose({}).kept, UnorderedElementsAre(deny("eve", "shop")));
 }
 
 TEST_F(AccessRules, a_permission_that_was_deleted_here_lets_no_denial_in) {

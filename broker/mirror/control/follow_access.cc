@@ -44,11 +44,18 @@ Task<Result<SourceAcls>> read_acls(Source& source) {
   co_return acls;
 }
 
-Names own_trash(const metadata::ClusterImage& image, const std::string& mirror) {
+bool has_yielded(const metadata::ClusterImage& image, const std::string& mirror) {
+  return std::ranges::any_of(topics_of(image, mirror),
+                             [](const MirroredTopic* entry) { return entry->told_at > Offset{0}; });
+}
+
+// A primary and its standby share their trash. ACLs that were narrowed for it would outlive a later revocation.
+Names own_trash(const Watch& watch, const metadata::ClusterImage& image, const Mirror& mirror) {
   Names names;
+  if (watch.is_source_administrator || has_yielded(image, mirror.name)) return names;
   for (const auto& [id, topic] : recovery_of(image).trash) {
     const auto origin = topic->config.find(metadata::kDeletedCopyOf);
-    const bool was_copy = origin != topic->config.end() && origin->second == mirror;
+    const bool was_copy = origin != topic->config.end() && origin->second == mirror.source_cluster;
     if (!was_copy && topic->successor.is_zero()) names.insert(topic->name);
   }
   return names;
@@ -57,17 +64,17 @@ Names own_trash(const metadata::ClusterImage& image, const std::string& mirror) 
 // Whether the primary would revoke an ACL in vain, because it was set here too and the mirror may not adopt it.
 bool lacks_trust(const Watch& watch, const metadata::ClusterImage& image, const AccessHere& here,
                  const metadata::FollowAcls& command) {
-  const auto was_told = [](const MirroredTopic* entry) { return entry->told_at > Offset{0}; };
   const auto is_own = [&](const Acl& acl) {
     return !here.copied.contains(acl) && image.acls && image.acls->all.find(acl) != nullptr;
   };
-  return command.is_paired && !command.is_from_administrator && std::ranges::any_of(command.created, is_own) &&
-         !here.copies.empty() && std::ranges::none_of(topics_of(image, watch.name), was_told);
+  return command.is_paired && !command.is_from_administrator &&
+         (std::ranges::any_of(command.created, is_own) || std::ranges::any_of(command.kept, is_own)) &&
+         !here.copies.empty() && !has_yielded(image, watch.name);
 }
 
 AccessHere access_here(const Watch& watch, const Spec& spec, const metadata::ClusterImage& image,
                        const Mirror& mirror) {
-  AccessHere here{.trashed = own_trash(image, mirror.name), .copied = {mirror.acls.begin(), mirror.acls.end()}};
+  AccessHere here{.trashed = own_trash(watch, image, mirror), .copied = {mirror.acls.begin(), mirror.acls.end()}};
   for (const auto& [name, topic] : image.topics()) {
     const MirroredTopic* const entry = find_mirrored(image, topic->id);
     const bool is_of_mirror = entry != nullptr && entry->mirror == mirror.name;
