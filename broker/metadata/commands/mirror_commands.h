@@ -12,6 +12,10 @@ namespace millrace::metadata {
 
 inline constexpr size_t kMirrorsMax = 64;
 inline constexpr size_t kMirroredAccessMax = 10'000;  // ACLs of one mirror, and also its quotas
+// One command must have room for a mirror's list of ACLs, for the removal of all earlier ones, and for their
+// successors.
+inline constexpr size_t kMirroredAclBytesMax = 2 << 20;
+inline size_t text_bytes(const Acl& acl) { return acl.name.size() + acl.principal.size() + acl.host.size(); }
 // A promotion raises the leader epochs by this much, so that they are above those that the source reaches afterwards.
 inline constexpr int32_t kPromotionEpochStep = 100'000;
 inline constexpr LeaderEpoch kSourceEpochMax{INT32_MAX - 100 * kPromotionEpochStep};

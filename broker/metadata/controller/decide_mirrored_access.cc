@@ -30,7 +30,7 @@ Following following_of(const ClusterImage& image, const Mirror& mirror) {
 bool has_topics(const ClusterImage& image, const Mirror& mirror) {
   const auto& topics = mirrors_of(image).topics;
   return std::any_of(topics.begin(), topics.end(),
-                     [&](const auto& each) { return each.second->mirror == mirror.name; });
+                     [&](const auto& each) { return each.second->mirror == mirror.name && !each.second->is_followed; });
 }
 
 // Whether the source may have made the ACL of a pattern of this cluster. It does so only for its copies of topics.
@@ -82,14 +82,25 @@ Status add_change(Records& records, const ControllerState& state, const FollowAc
   }
   // What a primary and its standby both have follows the primary, also after they have switched.
   const bool adopts = (command.is_paired && command.is_from_administrator) || following.was_primary;
+  size_t bytes = 0;
+  for (const Acl& acl : listed) bytes += text_bytes(acl);
   const auto adopt = [&](const Acl& acl) {
-    if (exists(acl) && listed.size() < kMirroredAccessMax) listed.insert(acl);
+    const bool fits = listed.size() < kMirroredAccessMax && bytes + text_bytes(acl) <= kMirroredAclBytesMax;
+    if (exists(acl) && fits && listed.insert(acl).second) bytes += text_bytes(acl);
   };
   if (adopts) std::ranges::for_each(at_source, adopt);
   for (const Acl& acl : command.created) {
     if (is_shared(acl)) adopt(acl);
   }
   for (const Acl& acl : removed) add(records, AclRecord{acl, false});
+  // Another mirror would take such a denial for deleted here, and never create it again.
+  const auto is_lifted = [&](const Acl& acl) { return !acl.allows && removed.contains(acl); };
+  for (const auto& [name, other] : mirrors_of(image).by_name) {
+    if (name == mirror->name || std::ranges::none_of(other->acls, is_lifted)) continue;
+    Mirror rest = *other;
+    std::erase_if(rest.acls, is_lifted);
+    add_mirror(records, *other, std::move(rest));
+  }
   size_t count = (image.acls ? image.acls->all.size() : 0) - removed.size();
   for (const Acl& acl : command.created) {
     if (!following.has_copies || exists(acl)) continue;

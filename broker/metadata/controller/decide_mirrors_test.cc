@@ -141,7 +141,7 @@ TEST_F(MirrorDecisions, a_denial_is_not_held_by_a_standby_or_by_a_source_that_co
     EXPECT_EQ(change(FollowAcls{"m", {denial}}), "ok");
     EXPECT_EQ(change(std::move(other)), "ok");
     EXPECT_EQ(change(FollowAcls{"m", {}}), "ok");
-    EXPECT_EQ(change(FollowAcls{"n", {}}), "ok");
+    EXPECT_TRUE(find_mirror(cluster_.image(), "n")->acls.empty()) << "it could not create the denial again";
     return !cluster_.image().acls || cluster_.image().acls->all.find(denial) == nullptr;
   };
   EXPECT_TRUE(is_lifted_beside(

@@ -91,7 +91,9 @@ class Chooser {
     }
     keep_copied_parts();
     for (const auto& [acl, is_created] : chosen_) {
-      if ((is_created || here_.copied.contains(acl)) && !here_.deleted.contains(acl)) permissions_.add(acl);
+      if ((!is_created && !here_.copied.contains(acl)) || here_.deleted.contains(acl)) continue;
+      permissions_.add(acl);
+      if (covers_trash(acl)) permissions_on_trash_.add(acl);
     }
     parts_left_ = here_.room;
     for (const Acl& acl : source_.valid) {
@@ -103,7 +105,8 @@ class Chooser {
     for (const Acl& acl : here_.copied) {
       const bool is_denial = !acl.allows && acl.type == ResourceType::topic && !here_.deleted.contains(acl);
       const Names& guarded = here_.is_copied_by_source ? here_.own_topics : here_.promoted;
-      if (is_denial && (covers_one(acl, guarded) || covers_trash(acl))) choose(acl, false);
+      if (is_denial && (covers_one(acl, guarded) || (covers_trash(acl) && permissions_on_trash_.has(acl))))
+        choose(acl, false);
     }
     fit_into_room();
     return std::move(choice_);
@@ -218,7 +221,8 @@ class Chooser {
   }
 
   void note_lack_of_room() {
-    choice_.problem = "some are left out, because there is room for only " + std::to_string(here_.room) + " ACLs";
+    choice_.problem =
+        "some are left out, because there is room for only " + std::to_string(here_.room) + " ACLs with 2 MiB of names";
   }
 
   // What has been copied keeps its place, so that one team's new ACLs do not displace those of another.
@@ -234,8 +238,14 @@ class Chooser {
     std::vector<std::tuple<Need, Acl, bool /*is_created*/>> all;
     for (const auto& [acl, is_created] : chosen_) all.emplace_back(need_of(acl, is_created), acl, is_created);
     std::ranges::stable_sort(all, {}, [](const auto& one) { return std::get<Need>(one); });
-    for (; all.size() > here_.room; all.pop_back()) {
+    size_t bytes = 0;
+    for (const auto& one : all) bytes += metadata::text_bytes(std::get<Acl>(one));
+    const auto is_too_long = [&] {
+      return bytes > metadata::kMirroredAclBytesMax && std::get<Need>(all.back()) != Need::copied;
+    };
+    for (; all.size() > here_.room || is_too_long(); all.pop_back()) {
       const auto& [need, acl, is_created] = all.back();
+      bytes -= metadata::text_bytes(acl);
       if (need != Need::none) note_lack_of_room();
       if (!acl.allows && need <= Need::limiting_denial) missing_denials_.add(acl);
     }
@@ -249,9 +259,10 @@ class Chooser {
   const SourceAcls& source_;
   const AccessHere& here_;
   Overlaps invalid_denials_;
-  Names principals_;               // that have ACLs on the selected topics
-  std::map<Acl, bool> chosen_;     // whether it may be created
-  Overlaps permissions_;           // those that will exist
+  Names principals_;            // that have ACLs on the selected topics
+  std::map<Acl, bool> chosen_;  // whether it may be created
+  Overlaps permissions_;        // those that will exist
+  Overlaps permissions_on_trash_;
   Overlaps missing_denials_;       // that limit a permission, and have no room
   std::vector<Acl> wide_denials_;  // of topics
   size_t parts_left_ = 0;          // that narrow() may add

@@ -103,7 +103,22 @@ TEST_F(AccessRules, the_trash_of_this_cluster_stays_closed_also_if_a_copy_has_th
   EXPECT_THAT(choice.created, UnorderedElementsAre(allow("ann", "orders"), deny("eve", "shop")));
   EXPECT_THAT(choice.problem, HasSubstr("deleted topic shop"));
   here_.copied = {deny("eve", "shop"), deny("eve", "orders")};
-  EXPECT_THAT(choose({}).kept, UnorderedElementsAre(deny("eve", "shop")));
+  EXPECT_THAT(choose({}).kept, IsEmpty());
+  here_.copied.insert(allow("eve", "*"));
+  EXPECT_THAT(choose({{allow("eve", "*")}}).kept, UnorderedElementsAre(allow("eve", "*"), deny("eve", "shop")));
+}
+
+TEST_F(AccessRules, long_names_use_up_the_room_without_delaying_a_revocation) {
+  SourceAcls source{{allow("bob", "orders")}};
+  for (int i = 0; i < 4000; ++i)
+    source.valid.push_back(allow("ann", "shop" + std::to_string(i) + std::string(1000, 'x')));
+  here_.copied = {allow("bob", "orders"), allow("gone", "orders")};
+  const AclChoice choice = choose(source);
+  size_t bytes = 0;
+  for (const Acl& acl : choice.created) bytes += metadata::text_bytes(acl);
+  EXPECT_LE(bytes, metadata::kMirroredAclBytesMax);
+  EXPECT_THAT(choice.created, ::testing::Contains(allow("bob", "orders")));
+  EXPECT_THAT(choice.problem, HasSubstr("2 MiB"));
 }
 
 TEST_F(AccessRules, a_permission_that_was_deleted_here_lets_no_denial_in) {

@@ -125,6 +125,9 @@ Task<Result<Response>> Admin::describe(const Request& request) {
   std::list<Task<Done>> refreshes;
   for (const auto& each : drivers_) {
     if (!request.name.empty() && each.first != request.name) continue;
+    // Another cluster needs only the mirrors of itself.
+    const Mirror* const mirror = find_mirror(*context_.image(), each.first);
+    if (!request.cluster_id.empty() && (mirror == nullptr || mirror->source_cluster != request.cluster_id)) continue;
     watches.push_back(each.second.watch());
     if (is_fresh) refreshes.push_back(refresh(watches.back()));
   }

@@ -52,6 +52,16 @@ class FollowOfDeletedTopic : public ControlTest {
   size_t follows_ = 0;
 };
 
+TEST_F(FollowOfDeletedTopic, a_status_has_a_bounded_part_of_the_topics_that_are_skipped) {
+  for (int i = 0; i < 2000; ++i) watch_.skipped[std::to_string(i) + std::string(8000, 'x')] = std::string(8000, 'y');
+  const Response::MirrorStatus status = status_of(watch_, *context_.image(), false);
+  size_t bytes = 0;
+  for (const auto& topic : status.topics) bytes += topic.name.size() + topic.problem.size();
+  EXPECT_LT(bytes, 2U << 20);
+  ASSERT_EQ(status.problems.size(), 1U);
+  EXPECT_TRUE(status.problems.front().starts_with("2000 topics are skipped"));
+}
+
 TEST_F(FollowOfDeletedTopic, it_is_repeated_and_reported_until_an_old_source_is_upgraded) {
   EXPECT_THAT(tell(), ::testing::HasSubstr("may still accept writes"));
   set_level(metadata::kCheckedCopiesLevel);

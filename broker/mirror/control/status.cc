@@ -1,5 +1,6 @@
 // The status of a mirror.
 #include <algorithm>
+#include <ranges>
 
 #include "broker/base/printable.h"
 #include "broker/mirror/control/tasks.h"
@@ -18,6 +19,8 @@ Offset sampled_end(const Watch& watch, const PartitionId& id) {
   const auto index = static_cast<size_t>(id.second.value());
   return found == watch.source_ends.end() || index >= found->second.size() ? kNoOffset : found->second[index];
 }
+
+constexpr size_t kNameBytesMax = 255;  // of the names that the source has chosen
 
 void add_to(int64_t& sum, int64_t value) {
   if (value >= 0 && __builtin_add_overflow(std::max<int64_t>(sum, 0), value, &sum)) sum = INT64_MAX;
@@ -135,7 +138,8 @@ void add_applications(const Watch& watch, const metadata::ClusterImage& image, R
     }
     if (is_copied) ++status.groups;
     if (group.is_active(watch.context.clock->now()))
-      add("group", printable(name), topics, group.has_members ? group.clients : std::vector<std::string>());
+      add("group", printable(name.substr(0, kNameBytesMax)), topics,
+          group.has_members ? group.clients : std::vector<std::string>());
   }
   std::map<ProducerId, std::set<Uuid>> producers;
   for (const auto& [id, reports] : watch.last_survey->topics) {
@@ -230,15 +234,20 @@ Response::MirrorStatus status_of(const Watch& watch, const metadata::ClusterImag
     if (entry->stage != Stage::receiving)
       status.topics.push_back(topic_status(watch, image, mirror, *entry, with_partitions));
   }
-  for (const auto& [name, why] : watch.skipped) {
+  // The source chooses these names, and the statuses of all mirrors must fit into one response.
+  constexpr size_t kSkippedMax = 1'000;
+  if (watch.skipped.size() > kSkippedMax)
+    status.problems.push_back(std::to_string(watch.skipped.size()) +
+                              " topics are skipped, and only the first are listed");
+  for (const auto& [name, why] : watch.skipped | std::views::take(kSkippedMax)) {
     // The list is a moment old, and the topic may have become a copy since.
     const metadata::TopicImage* const here = image.find_topic(name);
     const MirroredTopic* const entry = here == nullptr ? nullptr : find_mirrored(image, here->id);
     if (entry != nullptr && entry->mirror == mirror.name) continue;
     TopicStatus& topic = status.topics.emplace_back();
-    topic.name = printable(name);
+    topic.name = printable(name.substr(0, kNameBytesMax));
     topic.state = states::kSkipped;
-    topic.problem = why;
+    topic.problem = why.substr(0, 4 * kNameBytesMax);
   }
   for (const TopicStatus& topic : status.topics) {
     add_to(status.lag_records, topic.lag_records);
