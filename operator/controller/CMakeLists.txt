@@ -8,7 +8,7 @@ operator_library(controller
     engine/cache.cc engine/driver.cc engine/engine.cc engine/queue.cc
     kinds/cluster.cc kinds/cluster_keys.cc kinds/console_pass.cc kinds/group.cc kinds/health_checks.cc kinds/issuer_ca.cc
     kinds/mirror.cc kinds/mirror_promotion.cc kinds/node_networks.cc kinds/schema.cc kinds/steady_topics.cc kinds/topic.cc kinds/user.cc
-    kinds/user_observation.cc kinds/user_steps.cc kinds/user_turns.cc
+    kinds/tenant_mirrors.cc kinds/user_observation.cc kinds/user_steps.cc kinds/user_turns.cc
   TESTS
     observe/claim_growth_test.cc observe/observe_cluster_test.cc observe/observe_lost_nodes_test.cc
     execute/budgets_test.cc engine/cache_test.cc engine/queue_test.cc

@@ -1,5 +1,5 @@
-// Observes a KafkaCluster, and looks after what its plan does not cover: its Secrets, its console, and the users of
-// namespaces that it no longer admits. plan/cluster_plan.h has the plan and its invariants.
+// Observes a KafkaCluster, and looks after what its plan does not cover: its Secrets, its console, and the users and
+// mirrors of namespaces that it no longer admits. plan/cluster_plan.h has the plan and its invariants.
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
@@ -13,6 +13,7 @@
 #include "operator/controller/kinds/console_pass.h"
 #include "operator/controller/kinds/kinds.h"
 #include "operator/controller/kinds/node_networks.h"
+#include "operator/controller/kinds/tenant_mirrors.h"
 #include "operator/controller/logger.h"
 #include "operator/controller/observe/observe.h"
 #include "operator/desired/keys.h"
@@ -59,6 +60,7 @@ struct ClusterMemory {
   LastLook secrets, users, console;
   std::optional<std::vector<api::AuthorityStatus>> authorities;  // at the last look at the Secrets
   std::optional<NodeNetworks> networks;
+  TenantMirrors mirrors;
 };
 
 // Lets held pods go, unless the cluster's annotation keeps them stopped. It works without a plan for the cluster.
@@ -292,7 +294,10 @@ class ClusterPass {
                              cluster);
   }
 
-  Plan with_status(Planned planned, const std::optional<plan::Condition>& of_console) const {
+  // Ends a reconciliation that has no more steps, so the check of the mirrors cannot delay one.
+  Plan with_status(Planned planned, const std::optional<plan::Condition>& of_console) {
+    if (memory_.mirrors.check(services_, planned.cluster, planned.observed))
+      planned.plan.check_again = std::min<std::chrono::milliseconds>(planned.plan.check_again, TenantMirrors::kRetry);
     plan::add_console_condition(of_console, planned.plan);
     planned.plan.status =
         kube::Object(plan::cluster_status(planned.cluster, planned.observed, planned.plan, services_.defaults));

@@ -3,7 +3,10 @@
 // - Each reconciliation reads the Secrets, because the operator does not watch them.
 // - A missing Secret or a refused change leaves an existing mirror running, and does not hold up a promotion.
 // - The mirror of a tenant is paused while the cluster does not admit it, or while it has outdated prefixes.
-// - It resumes only a pause of its own, which status.paused records before the brokers learn of it.
+//   tenant_mirrors.h enforces that also if the KafkaMirror is invalid or gone.
+// - It resumes only a mirror that it adopts, or a pause of its own, which status.paused records before the brokers
+// learn
+//   of it.
 // - A deleted KafkaMirror removes its mirror if all topics are promoted, and otherwise pauses and releases it.
 
 #include <nlohmann/json.hpp>
@@ -15,6 +18,7 @@
 #include "operator/controller/execute/status.h"
 #include "operator/controller/kinds/kinds.h"
 #include "operator/controller/kinds/mirror_promotion.h"
+#include "operator/controller/kinds/tenant_mirrors.h"
 #include "operator/plan/mirrors/mirror_properties.h"
 #include "operator/plan/mirrors/mirror_settings.h"
 
@@ -166,6 +170,7 @@ class MirrorPlanner {
   }
 
   Plan take() {
+    if (mirror_.is_deleting && is_released()) return Plan{.steps = {end_mirror(mirror_)}};
     if (mirror_.is_deleting) return is_ours() ? Plan{.steps = {end_mirror(mirror_)}} : Plan();
     if (context_.refusal) return set_paused(true) ? std::move(plan_) : report(*context_.refusal, kRefreshMirror);
     if (!observed_.too_old.empty()) {
@@ -182,8 +187,8 @@ class MirrorPlanner {
     }
     if (!context_.tried.contains(kPromote)) promotion_.settle(report_ ? &*report_ : nullptr, context_.now);
     if (is_ours()) plan_.has_finalizer = true;
-    if ((mirror_.paused && set_paused(true)) || put() || set_paused(mirror_.paused || has_outdated_prefixes()) ||
-        promote())
+    if (((mirror_.paused || runs_with_lost_prefix()) && set_paused(true)) || put() ||
+        set_paused(mirror_.paused || has_outdated_prefixes()) || promote())
       return std::move(plan_);
 
     if (promotion_.is_due()) return report(trouble_.value_or(*promotion_.obstacle()), kCheckMirror);
@@ -200,6 +205,15 @@ class MirrorPlanner {
   bool is_ours() const { return report_ && report_->owner == mirror_.owner(); }
   std::vector<std::string> used_prefixes() const {
     return split_list(plan::mirror_property(plan::properties_of(*report_), protocol::mirror_property::kTenantPrefixes));
+  }
+  // Whether the cluster's reconciliation or the deletion of an earlier KafkaMirror has released this tenant's mirror.
+  bool is_released() const {
+    return mirror_.is_tenant() && report_ && report_->owner.empty() && !used_prefixes().empty();
+  }
+  // The cluster's reconciliation may pause such a mirror just before the put. A pause of its own makes it resume then.
+  bool runs_with_lost_prefix() const {
+    return is_ours() && report_->state != protocol::mirror_state::kPaused &&
+           !why_mirror_must_pause(*report_, *context_.cluster->spec).empty();
   }
   bool has_outdated_prefixes() const {
     return mirror_.is_tenant() && report_ &&
@@ -226,6 +240,10 @@ class MirrorPlanner {
       return false;
     plan_.has_finalizer = true;
     plan_.steps = {put_mirror(mirror_, observed_)};
+    if (is_released() && status_.paused == false) {
+      status_.paused = true;
+      plan_.steps.emplace(plan_.steps.begin(), record());
+    }
     if (!report_) {
       status_.paused = false;
       plan_.steps.emplace_back(record());
@@ -278,7 +296,7 @@ class MirrorPlanner {
     if (!warning) warning = promotion_.warning();
     if (!warning) warning = plan::credentials_warning(mirror_.source);
     if (warning) plan_.conditions.push_back(*std::move(warning));
-    if (is_ours()) plan::add_mirror_facts(*report_, status_);
+    if (is_ours() || is_released()) plan::add_mirror_facts(*report_, status_);
     status_.promotion = promotion_.status();
     if (const std::optional<plan::Note> news = promotion_.news()) plan_.notes.push_back(*news);
     for (plan::Condition& one : plan_.conditions) {
