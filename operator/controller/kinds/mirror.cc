@@ -5,8 +5,7 @@
 // - The mirror of a tenant is paused while the cluster does not admit it, or while it has outdated prefixes.
 //   tenant_mirrors.h enforces that also if the KafkaMirror is invalid or gone.
 // - It resumes only a mirror that it adopts, or a pause of its own, which status.paused records before the brokers
-// learn
-//   of it.
+//   learn of it.
 // - A deleted KafkaMirror removes its mirror if all topics are promoted, and otherwise pauses and releases it.
 
 #include <nlohmann/json.hpp>
