@@ -12,7 +12,7 @@ operator_library(plan
     cluster/cluster_status.cc
     cluster/cluster_usage.cc cluster/cluster_withdrawal.cc cluster/ignored.cc cluster/maintenance.cc cluster/refusals.cc
     cluster/restart_group.cc
-    rollout/cluster_rollout.cc rollout/rollout_change.cc rollout/rollout_progress.cc rollout/rollout_record.cc
+    rollout/before_tls.cc rollout/cluster_rollout.cc rollout/rollout_change.cc rollout/rollout_progress.cc rollout/rollout_record.cc
     mirrors/mirror_properties.cc mirrors/mirror_report.cc mirrors/mirror_settings.cc
     topics/topic_plan.cc
     users/user_plan.cc

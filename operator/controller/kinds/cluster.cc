@@ -25,6 +25,7 @@
 #include "operator/plan/cluster/broker_maintenance.h"
 #include "operator/plan/cluster/cluster_crashes.h"
 #include "operator/plan/cluster_plan.h"
+#include "operator/plan/rollout/before_tls.h"
 
 namespace millrace::controller {
 

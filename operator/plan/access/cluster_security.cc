@@ -13,7 +13,6 @@
 #include "operator/desired/routes.h"
 #include "operator/plan/access/cluster_addresses.h"
 #include "operator/plan/cluster_objects.h"
-#include "operator/plan/rollout/rollout_record.h"
 
 namespace millrace::plan {
 namespace {
@@ -58,24 +57,6 @@ bool supports_tls(const api::KafkaCluster& cluster, const desired::Defaults& def
     }
   }
   return !defaults.is_local && !defaults.is_image_foreign && image == defaults.image;
-}
-
-std::optional<api::KafkaCluster> before_tls(const api::KafkaCluster& cluster, const ClusterObserved& observed) {
-  const kube::Object* const map = find_config_map(cluster, observed);
-  const std::optional<Revision> present = Revision::of(map != nullptr ? map : find_stateful_set(cluster, observed));
-  // Pods may still have TLS while it is being turned off.
-  const auto has_tls = [](const PodFacts& pod) { return !pod.broker_tls.empty(); };
-  if (!present || present->from().contains("brokerTls") || std::ranges::any_of(observed.pods, has_tls))
-    return std::nullopt;
-  kube::Json object = cluster.object.json();
-  kube::Json& spec = object["spec"];
-  spec["brokerTls"] = false;
-  for (const char* const field : {"listeners", "authorization", "schemaRegistry"}) {
-    spec[field] = present->made.at({"from", "spec", field});
-    if (spec[field].is_null()) spec.erase(field);
-  }
-  Result<api::KafkaCluster> before = api::KafkaCluster::from(kube::Object(std::move(object)));
-  return before ? std::optional(*std::move(before)) : std::nullopt;
 }
 
 bool waits_for_keys(const kube::ObjectKey& key, const api::KafkaCluster& cluster, const ClusterObserved& observed) {

@@ -17,13 +17,6 @@ desired::BrokerTls broker_tls_stage(const api::KafkaCluster& cluster, const Clus
 // Whether pods can mount Secrets, and have the operator's own image. Another image may lack TLS.
 bool supports_tls(const api::KafkaCluster& cluster, const desired::Defaults& defaults);
 
-// For a cluster that runs without TLS and cannot get its keys yet: `cluster` with the listeners, the authorization and
-// the schema registry that its brokers have now. None for other clusters.
-//
-// The listeners lack the fields that only concern Services, routes and the NetworkPolicy, and the new values of these
-// fields may be meant for protected listeners. So plan for the result only with ClusterObserved::awaits_keys, which
-// leaves these objects and the advertised addresses as they are.
-std::optional<api::KafkaCluster> before_tls(const api::KafkaCluster& cluster, const ClusterObserved& observed);
 // Whether this object must be neither written nor deleted, because of ClusterObserved::awaits_keys.
 bool waits_for_keys(const kube::ObjectKey& key, const api::KafkaCluster& cluster, const ClusterObserved& observed);
 
