@@ -6,6 +6,7 @@ import re
 import socket
 import struct
 import threading
+import time
 from collections.abc import Callable, Iterator
 
 from tests.mirror.mirror_test_support import Millrace, Mirror, MirrorTest, consume, main, texts, wait  # This switches to the newer clients, so it comes first.
@@ -110,6 +111,28 @@ class BadSource(MirrorTest):
         self.proxy.fault = faithful
         self.copy.copies(self.topic)
         self.copy.reaches(self.topic, "Copying")
+
+    def test_a_tenants_source_cannot_hold_an_answer_back_until_its_mirror_is_paused(self) -> None:
+        is_held, may_answer = threading.Event(), threading.Event()
+        self.addCleanup(may_answer.set)
+
+        def hold(api: int, response: bytes) -> Iterator[bytes]:
+            if api == SCHEMAS["DescribeConfigs"].key and b"team.late" in response:
+                is_held.set()
+                may_answer.wait(60)
+            yield framed(response)
+
+        self.proxy.fault = hold
+        self.bad.create("team.late")
+        properties = {"bootstrap.servers": self.proxy.address, "topics.pattern": ".*", "tenant.prefixes": "team."}
+        self.target.demand("ManageMirrors", 0, Action=3, Name="team_old", Properties=[{"Name": key, "Value": value} for key, value in properties.items()])
+        wait(is_held.is_set, "the mirror asks for the topic's settings")
+        self.target.command("mirror", "pause", "team_old")
+        may_answer.set()
+        time.sleep(3)
+        self.assertNotIn("team.late", self.target.topics())
+        self.target.command("mirror", "resume", "team_old")
+        wait(lambda: "team.late" in self.target.topics(), "the topic is copied")
 
     def test_a_wrong_checksum_halts_only_its_partition(self) -> None:
         self.proxy.fault = fault = of_fetches(lambda response: iter([framed(response.replace(b"poison", b"POISON"))]))

@@ -202,6 +202,8 @@ Task<Status> Admin::set_paused(Watch& watch, const Request& request, Response& r
   CO_TRY_ASSIGN(const Selection topics, selection_of(request));
   Mirror next = mirror;
   next.is_paused = static_cast<MirrorAction>(request.action) == MirrorAction::pause;
+  // The cluster may have released a tenant's mirror since its KafkaMirror has looked.
+  if (!next.is_paused && !request.owner.empty() && request.owner != mirror.owner) co_return Errc::conflict;
   if (next.is_paused && request.force && request.owner == mirror.owner) next.owner.clear();
   std::vector<TopicStep> forgotten;
   for (const MirroredTopic* const entry : topics_of(*image, watch.name)) {

@@ -118,12 +118,16 @@ TopicStatus topic_status(const Watch& watch, const metadata::ClusterImage& image
 }
 
 void add_applications(const Watch& watch, const metadata::ClusterImage& image, Response::MirrorStatus& status) {
-  constexpr size_t kApplicationsMax = 200;
+  constexpr size_t kApplicationsMax = 200, kTopicBytesMax = 256 << 10;
+  size_t topic_bytes = 0;  // of all applications; each still names one topic
   const auto add = [&](const char* kind, std::string name, const std::set<Uuid>& topics,
                        std::vector<std::string> clients) {
     Response::SourceApplication application{kind, std::move(name), {}, std::move(clients)};
     for (const Uuid& id : topics) {
-      if (const metadata::TopicImage* const topic = image.find_topic(id)) application.topics.push_back(topic->name);
+      const metadata::TopicImage* const topic = image.find_topic(id);
+      if (topic == nullptr || (topic_bytes > kTopicBytesMax && !application.topics.empty())) continue;
+      topic_bytes += topic->name.size();
+      application.topics.push_back(topic->name);
     }
     std::sort(application.topics.begin(), application.topics.end());
     if (status.applications.size() < kApplicationsMax) status.applications.push_back(std::move(application));

@@ -41,6 +41,7 @@ const PartitionReport* Survey::find(const Uuid& topic, PartitionIndex partition)
 Task<Status> Watch::prepare(Source& source) {
   CO_TRY_ASSIGN(AccessPointer access, co_await settings.access(name));
   source.use(std::move(access));
+  source.follow_rights_of(name);
   co_return ok();
 }
 

@@ -62,7 +62,25 @@ bool SourceView::lacks(const std::string& name, const Uuid& id) const {
   return found->second.error == ErrorCode::none || found->second.error == ErrorCode::unknown_topic_or_partition;
 }
 
+void Source::follow_rights_of(const std::string& mirror) {
+  const metadata::ImagePointer image = context_.image();
+  const Mirror* const found = find_mirror(*image, mirror);
+  tenants_mirror_ = access_->spec.tenant_prefixes ? mirror : "";
+  was_paused_ = found != nullptr && found->is_paused;
+}
+
+Status Source::check_rights() {
+  if (tenants_mirror_.empty()) return ok();
+  const metadata::ImagePointer image = context_.image();
+  const Mirror* const mirror = find_mirror(*image, tenants_mirror_);
+  if (mirror == nullptr || mirror->properties != access_->properties || (mirror->is_paused && !was_paused_))
+    return Error{Errc::conflict, "the mirror has changed while it waited for its source"};
+  was_paused_ = mirror->is_paused;
+  return ok();
+}
+
 void Source::use(AccessPointer access) {
+  tenants_mirror_.clear();
   if (access == access_) return;
   access_ = std::move(access);
   connections_.clear();

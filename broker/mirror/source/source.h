@@ -59,6 +59,9 @@ class Source {
   explicit Source(const Context& context) : context_(context) {}
 
   void use(AccessPointer access);  // closes all connections if it differs from the last one
+  // A tenant's source can hold a response back until the tenant has lost its rights. Until the next use(), call()
+  // therefore fails once that mirror has been paused or changed.
+  void follow_rights_of(const std::string& mirror);
   const SourceAccess& access() const { return *access_; }
   void set_brokers(std::map<BrokerId, io::Endpoint> brokers);  // view() does so, too
 
@@ -69,7 +72,10 @@ class Source {
   Task<Result<typename Request::Response>> call(BrokerId broker, const Request& request,
                                                 int16_t version_max = Request::kMaxVersion) {
     CO_TRY_ASSIGN(kafka_client::AsyncConnection* const connection, co_await connect(broker));
-    co_return co_await connection->call(request, version_max);
+    CO_TRY(check_rights());
+    Result<typename Request::Response> response = co_await connection->call(request, version_max);
+    CO_TRY(check_rights());
+    co_return response;
   }
 
   Task<Result<SourceView>> view(std::optional<std::vector<std::string>> topics);  // nothing: all
@@ -85,6 +91,7 @@ class Source {
 
  private:
   Task<Result<std::unique_ptr<kafka_client::AsyncConnection>>> open(io::Endpoint address);
+  Status check_rights();
 
   const Context& context_;
   AccessPointer access_;
@@ -92,6 +99,8 @@ class Source {
   std::map<BrokerId, std::unique_ptr<kafka_client::AsyncConnection>> connections_;
   size_t next_address_ = 0;  // for kAnyBroker
   TimePoint used_at_{};
+  std::string tenants_mirror_;
+  bool was_paused_ = false;  // all the time since follow_rights_of()
 };
 
 inline protocol::ErrorCode code_of(int16_t error) { return static_cast<protocol::ErrorCode>(error); }
