@@ -129,7 +129,7 @@ class BadSource(MirrorTest):
         wait(is_held.is_set, "the mirror asks for the topic's settings")
         self.target.command("mirror", "pause", "team_old")
         may_answer.set()
-        time.sleep(3)
+        time.sleep(3)  # The answer must have no effect, so there is nothing to wait for.
         self.assertNotIn("team.late", self.target.topics())
         self.target.command("mirror", "resume", "team_old")
         wait(lambda: "team.late" in self.target.topics(), "the topic is copied")

@@ -226,7 +226,7 @@ class Access(PairTest):
         mirror.copies(source.create(trashed))
         for one in (back, mirror):
             one("resume")
-            time.sleep(2)
+            time.sleep(2)  # A round that must not adopt the common ACL.
         wait(lambda: "topic purge" in str(mirror.status()["problems"]), "the mirror names the remedy")
         self.assertEqual(principals(target), {"User:mia", "User:bob", "User:ann"})
         target.command("topic", "purge", trashed)
@@ -271,7 +271,7 @@ class Access(PairTest):
         west.start()
         for side in (west, east):
             allow(side, acl("ann", "READ", "TOPIC", self.name))
-        time.sleep(12)
+        time.sleep(12)  # The mirror of east calls every 8 seconds, and nothing shows that west has adopted the ACL.
         self.assertEqual(forth.status()["problems"], [])
         east.demand("DeleteAcls", 2, Filters=[ANY_ACL])
         wait(lambda: not principals(west), "the revocation arrives")

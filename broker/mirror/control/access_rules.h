@@ -15,8 +15,8 @@
 // - An ALLOW comes with every DENY that overlaps it. If such a DENY cannot be copied, the ALLOW is removed.
 // - No new DENY covers what this cluster owns, except where a copied ALLOW does. A pattern that would is narrowed to
 //   the copies and to the ALLOWs that it limits.
-// - A copied DENY stays while it covers a promoted or trashed topic, or any own topic if the source also copies this
-// cluster.
+// - A copied DENY stays while it covers a promoted topic, or limits a copied ALLOW on the trash. If the source also
+//   copies this cluster, it stays while it covers any own topic.
 // - No fault of one ACL, and no limit, keeps a revocation from being copied. New ACLs never displace copied ones.
 // The controller adds two rules (metadata::FollowAcls). A copied ALLOW that was deleted here is not created again. Only
 // a source that is an administrator of this cluster can remove the ACLs that were set here.
