@@ -3,7 +3,9 @@
 #include "broker/kafka_client/async_connection.h"
 
 #include <array>
+#include <cstdint>
 #include <list>
+#include <utility>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -39,6 +41,7 @@ class SimulatedBroker {
   const io::Endpoint address{"source", 9092};
   Fault fault = Fault::none;
   int64_t session_lifetime_ms = 0;
+  int32_t throttle_time_ms = 0;
   std::string last_dialogue;  // what the last login has signed
 
  private:
@@ -85,6 +88,7 @@ class SimulatedBroker {
       return peer.has_logged_in && fault == Fault::stays_silent;
     } else {
       protocol::FetchResponse response;
+      response.throttle_time_ms = throttle_time_ms;
       response.responses.emplace_back().partitions.emplace_back().records =
           protocol::RecordBatchBuilder().add(0, std::nullopt, as_bytes("mirrored")).build();
       response.encode(writer, request.version);
@@ -226,6 +230,20 @@ TEST(AsyncConnectionTest, a_request_times_out_on_the_simulated_clock) {
   EXPECT_EQ(run.fetch().error().code, Errc::timed_out);
   EXPECT_EQ(run.clock.now() - begin, run.transport.request_timeout);
   EXPECT_FALSE(run.connection->is_open());
+}
+
+TEST(AsyncConnectionTest, an_announced_throttle_time_extends_the_next_timeout_by_at_most_five_minutes) {
+  for (const auto& [announced_ms, waited_s] : {std::pair(-5'000, 0), {120'000, 120}, {INT32_MAX, 300}}) {
+    Simulation run(1);
+    run.broker.throttle_time_ms = announced_ms;
+    ASSERT_TRUE(run.fetch().has_value());
+    run.broker.fault = SimulatedBroker::Fault::stays_silent;
+    const TimePoint begin = run.clock.now();
+    io::Task<Result<std::string>> task = fetch_first_value(*run.connection);
+    ASSERT_TRUE(run.scheduler.run_until([&] { return task.await_ready(); }, std::chrono::hours(1))) << announced_ms;
+    EXPECT_EQ(task.await_resume().error().code, Errc::timed_out);
+    EXPECT_EQ(run.clock.now() - begin, run.transport.request_timeout + std::chrono::seconds(waited_s));
+  }
 }
 
 TEST(AsyncConnectionTest, a_closed_connection_fails_its_request_and_the_next_connection_works) {

@@ -1,5 +1,6 @@
 #include "broker/kafka_client/request_codec.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace millrace::kafka_client {
@@ -28,6 +29,10 @@ Result<int16_t> RequestCodec::version_for(protocol::ApiKey api, VersionRange our
   return Error{Errc::unsupported_version, "the broker at " + address_.to_string() + " does not support " +
                                               (theirs == versions_.end() ? "" : "a known version of ") +
                                               std::string(protocol::name(api))};
+}
+
+void RequestCodec::set_throttle(int32_t time_ms) {
+  throttle_ = std::clamp<Duration>(std::chrono::milliseconds(time_ms), Duration::zero(), kThrottleMax);
 }
 
 Error RequestCodec::explained(const Error& why) const {

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <map>
@@ -23,6 +22,10 @@ using ApiVersions = std::map<int16_t, VersionRange>;  // by API key
 // and checks the correlation IDs. It does no I/O, and is not thread-safe.
 class RequestCodec {
  public:
+  // Millrace delays a request by at most 30 seconds. Apache Kafka has no limit, but needs a batch that is worth minutes
+  // of the quota to exceed this one. The request then times out, and a new connection is not delayed.
+  static constexpr std::chrono::minutes kThrottleMax{5};
+
   RequestCodec(const Transport& transport, io::Endpoint address);
 
   const io::Endpoint& address() const { return address_; }
@@ -33,7 +36,8 @@ class RequestCodec {
   void assume_support(protocol::ApiKey api, VersionRange range);
   // The newest version that both sides support. Error: unsupported_version.
   Result<int16_t> version_for(protocol::ApiKey api, VersionRange ours) const;
-  // How long to wait for the next response. It includes the delay that a quota has announced in the last one.
+  // How long to wait for the next response. It includes the delay that a quota has announced in the last one, up
+  // to kThrottleMax.
   Duration timeout() const { return request_timeout_ + throttle_; }
 
   // Error: unsupported_version.
@@ -52,7 +56,7 @@ class RequestCodec {
   }
   // For a caller that decodes a response itself.
   int32_t correlation_id() const { return correlation_id_; }
-  void set_throttle(int32_t time_ms) { throttle_ = std::chrono::milliseconds(std::max(time_ms, 0)); }
+  void set_throttle(int32_t time_ms);
 
   // Gives an error of the connection a complete message, if Transport::explains_errors asks for that.
   Error explained(const Error& why) const;
