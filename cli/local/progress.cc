@@ -17,12 +17,12 @@ namespace {
 
 // These reasons last until the manifest or something else outside the operator changes.
 constexpr std::string_view kCannotScaleDown = "CannotScaleDown";  // all other changes to the cluster are still applied
-constexpr std::array<std::string_view, 22> kRefusals{
-    "NotSupported",          "InvalidSpec",     "KafkaRefused",       "PartitionsCannotShrink", "InternalTopic",
-    "TopicExists",           "TopicNameTaken",  "ClusterNotFound",    "NamespaceNotAllowed",    "TooFewBrokers",
-    "MissingVoters",         kCannotScaleDown,  "GroupNameTaken",     "NameNotAllowed",         "MirrorNameTaken",
-    "InvalidClientSettings", "SecretNotFound",  "FeatureLevelTooLow", "Incompatible",           "InvalidSchema",
-    "SubjectTaken",          "RegistryDisabled"};
+constexpr std::array<std::string_view, 23> kRefusals{
+    "NotSupported",          "InvalidSpec",      "KafkaRefused",       "PartitionsCannotShrink", "InternalTopic",
+    "TopicExists",           "TopicNameTaken",   "ClusterNotFound",    "NamespaceNotAllowed",    "TooFewBrokers",
+    "MissingVoters",         kCannotScaleDown,   "GroupNameTaken",     "NameNotAllowed",         "MirrorNameTaken",
+    "InvalidClientSettings", "SecretNotFound",   "FeatureLevelTooLow", "Incompatible",           "InvalidSchema",
+    "SubjectTaken",          "RegistryDisabled", "TooManyMirrors"};
 
 std::string words_for(const kube::Object& object) { return object.kind() + " " + object.name(); }
 

@@ -14,6 +14,7 @@ operator_library(controller
     execute/budgets_test.cc engine/cache_test.cc engine/queue_test.cc
     kinds/console_pass_test.cc kinds/controller_test.cc kinds/convergence_test.cc
     kinds/group_pass_test.cc kinds/issuer_ca_test.cc kinds/local_effect_test.cc kinds/mirror_pass_test.cc
+    kinds/mirror_promotion_test.cc kinds/tenant_mirrors_test.cc
     kinds/reconciler_brokers_test.cc kinds/reconciler_namespaces_test.cc kinds/reconciler_test.cc
     kinds/restored_secrets_test.cc kinds/rollout_test.cc kinds/steady_topics_test.cc
     kinds/node_networks_test.cc kinds/schema_pass_test.cc kinds/user_pass_test.cc kinds/user_turns_test.cc

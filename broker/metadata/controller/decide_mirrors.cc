@@ -1,5 +1,6 @@
 // The controller: mirrors.
 #include "broker/metadata/config/mirrored_config.h"
+#include "broker/metadata/config/tenant_limits.h"
 #include "broker/metadata/controller/mirror_decisions.h"
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/level_in_use.h"
@@ -19,15 +20,27 @@ void add_producer_id_jump(std::vector<machine::Record>& records, const ClusterIm
   add(records, ProducerIdsRecord{kNoBroker, jumps * kJumpMin});
 }
 
+Status check_room(const ClusterImage& image, const Mirror& added) {
+  if (mirrors_of(image).by_name.size() >= kMirrorsMax)
+    return Error{Errc::policy_violation, "a cluster has at most " + std::to_string(kMirrorsMax) + " mirrors"};
+  const std::string prefix = added.owner.substr(0, added.owner.find('/')) + "_";
+  if (added.owner.empty() || !added.name.starts_with(prefix)) return ok();
+  size_t held = 0;
+  for (const auto& each : mirrors_of(image).by_name) held += each.first.starts_with(prefix) ? 1U : 0U;
+  if (held < kMirrorsOfTenantMax) return ok();
+  return Error{Errc::policy_violation, "a tenant has at most " + std::to_string(kMirrorsOfTenantMax) + " mirrors"};
+}
+
 Status add_change(std::vector<machine::Record>& records, const ControllerState& state, const SetMirror& command,
                   const DecisionContext& context) {
   const ClusterImage& image = state.image();
   const Mirror* const current = find_mirror(image, command.name);
   if ((current == nullptr ? std::nullopt : std::optional(*current)) != command.expected) return Errc::conflict;
   if (command.next) {
-    if (current == nullptr && mirrors_of(image).by_name.size() >= kMirrorsMax)
-      return Error{Errc::policy_violation, "a cluster has at most " + std::to_string(kMirrorsMax) + " mirrors"};
-    if (current == nullptr) add_producer_id_jump(records, image, context);
+    if (current == nullptr) {
+      TRY(check_room(image, *command.next));
+      add_producer_id_jump(records, image, context);
+    }
     add(records, MirrorRecord{command.name, std::make_shared<const Mirror>(*command.next)});
     return ok();
   }

@@ -241,6 +241,31 @@ TEST_F(MirrorDecisions, a_quota_that_was_set_here_no_longer_follows_the_source) 
   EXPECT_EQ(follow_quota(9), 1);
 }
 
+TEST_F(MirrorDecisions, a_common_quota_is_adopted_only_from_a_source_that_is_an_administrator) {
+  const QuotaEntity ann{.user = "ann"};
+  EXPECT_TRUE(cluster_(AlterClientQuotas{{{{{"user", "ann"}}, {{"producer_byte_rate", 5.0}}}}}).entities[0]);
+  EXPECT_EQ(change(SetMirror{"idle", std::nullopt, Mirror{.name = "idle"}}), "ok");
+  FollowQuotas command{"idle", {{ann, {{QuotaKey::producer_byte_rate, 5.0}}}}};
+  EXPECT_EQ(change(command), "ok");
+  EXPECT_TRUE(find_mirror(cluster_.image(), "idle")->quotas.empty());
+  command.is_from_administrator = true;
+  EXPECT_EQ(change(command), "ok");
+  EXPECT_EQ(find_mirror(cluster_.image(), "idle")->quotas, std::vector<QuotaEntity>{ann});
+}
+
+TEST_F(MirrorDecisions, a_tenant_gets_no_ninth_mirror_but_keeps_those_that_it_has) {
+  const auto create = [&](const std::string& name, const std::string& owner) {
+    return change(SetMirror{name, std::nullopt, Mirror{.name = name, .owner = owner}});
+  };
+  for (int i = 0; i < 7; ++i) EXPECT_EQ(create("shop_" + std::to_string(i), ""), "ok");  // as if they were released
+  EXPECT_EQ(create("shop_a", "shop/a"), "ok");
+  EXPECT_THAT(create("shop_b", "shop/b"), ::testing::HasSubstr("a tenant has at most 8 mirrors"));
+  EXPECT_EQ(create("shop-eu_b", "shop-eu/b"), "ok");
+  EXPECT_EQ(create("b", "shop/b"), "ok") << "this is the cluster's own namespace";
+  EXPECT_EQ(create("shop_c", ""), "ok") << "an administrator creates it";
+  EXPECT_EQ(change(SetMirror{"shop_c", Mirror{.name = "shop_c"}, Mirror{.name = "shop_c", .owner = "shop/c"}}), "ok");
+}
+
 TEST_F(MirrorDecisions, each_copy_of_a_topic_and_each_truncation_can_be_told_from_the_last) {
   const TopicImage first = topic();
   EXPECT_EQ(step(Stage::truncating, {{PartitionIndex{0}, Offset{0}}}), "ok");

@@ -76,10 +76,11 @@ Result<MirrorObserved> observe_mirror(Pass& pass, const api::KafkaMirror& mirror
   if (!all && all.error().code == Errc::unsupported_version) observed.too_old = all.error().to_string();
   if (!all && (!observed.too_old.empty() || (pass.refusal && !mirror.is_deleting))) return observed;
   TRY(all);
+  observed.trouble = lack_of_room(mirror, *all);
   for (plan::MirrorReport& one : *all) {
     if (one.name == mirror.mirror) observed.report = std::move(one);
   }
-  if (mirror.is_deleting || pass.refusal) return observed;
+  if (mirror.is_deleting || pass.refusal || observed.trouble) return observed;
 
   const Result<ConfigValues> properties = plan::mirror_properties(mirror, pass.cluster->spec->namespace_prefixes);
   if (!properties) {
@@ -194,7 +195,7 @@ class MirrorPlanner {
     if (trouble_) return report(*trouble_, trouble_->needs_user ? kRefreshMirror : kCheckMirror);
     if (const auto obstacle = promotion_.obstacle()) return report(*obstacle, kRefreshMirror);
     if (!is_ours() && mirror_.paused)
-      return report(plan::ready("Paused", "the mirror has not been created"), plan::kResync);
+      return report(pause_without_ownership(), report_ ? kRefreshMirror : plan::kResync);
     if (!is_ours()) return report(plan::waiting("Starting", "the brokers do not report the mirror yet"), kCheckMirror);
     const plan::Condition ready = plan::mirror_readiness(*report_, mirror_.paused);
     return report(ready, !context_.tried.empty() || ready.reason == "Starting" ? kCheckMirror : kRefreshMirror);
@@ -217,6 +218,16 @@ class MirrorPlanner {
   bool has_outdated_prefixes() const {
     return mirror_.is_tenant() && report_ &&
            used_prefixes() != api::prefixes_of(context_.cluster->spec->namespace_prefixes, mirror_.name_space);
+  }
+
+  // A paused KafkaMirror neither creates nor adopts a mirror.
+  plan::Condition pause_without_ownership() const {
+    if (!report_) return plan::ready("Paused", "the mirror has not been created");
+    const std::string words = "mirror " + mirror_.mirror + " has the state " + report_->state +
+                              ", and this KafkaMirror adopts it when spec.paused is false";
+    const bool rests =
+        report_->state == protocol::mirror_state::kPaused || report_->state == protocol::mirror_state::kPromoted;
+    return rests ? plan::ready("Paused", words) : plan::stalled("NotPaused", words);
   }
 
   // What must survive a crash during the next call.

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <vector>
 
+#include "broker/base/strings.h"
 #include "broker/kafka_client/error_words.h"
+#include "broker/metadata/config/tenant_limits.h"
 #include "broker/protocol/mirror_api.h"
 #include "operator/controller/execute/events.h"
 #include "operator/controller/logger.h"
@@ -57,6 +59,20 @@ std::string why_mirror_must_pause(const plan::MirrorReport& mirror, const api::K
   });
   if (lost == used.end()) return {};
   return "spec.namespacePrefixes does not give the prefix '" + *lost + "' to namespace " + name_space;
+}
+
+std::optional<plan::Condition> lack_of_room(const api::KafkaMirror& mirror,
+                                            const std::vector<plan::MirrorReport>& all) {
+  std::vector<std::string> held;
+  for (const plan::MirrorReport& one : all) {
+    if (one.name == mirror.mirror) return std::nullopt;
+    if (one.name.starts_with(mirror.name_space + "_")) held.push_back(one.name);
+  }
+  if (!mirror.is_tenant() || held.size() < metadata::kMirrorsOfTenantMax) return std::nullopt;
+  return plan::stalled("TooManyMirrors",
+                       "a namespace can have at most " + std::to_string(metadata::kMirrorsOfTenantMax) +
+                           " mirrors, including those that deleted KafkaMirrors have left. Namespace " +
+                           mirror.name_space + " has " + join(held, ", "));
 }
 
 bool TenantMirrors::check(const Services& services, const api::KafkaCluster& cluster,

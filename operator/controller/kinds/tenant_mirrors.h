@@ -2,9 +2,12 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "operator/api/kafka_cluster.h"
+#include "operator/api/kafka_mirror.h"
 #include "operator/controller/engine/kind.h"
 #include "operator/plan/mirrors/mirror_report.h"
 #include "operator/plan/observed.h"
@@ -13,6 +16,10 @@ namespace millrace::controller {
 
 // Why the cluster does not allow this mirror of a tenant to copy; "" if it does, or if no tenant owns the mirror.
 std::string why_mirror_must_pause(const plan::MirrorReport& mirror, const api::KafkaCluster& cluster);
+
+// Why the mirror cannot be created, if its tenant has too many of `all`. The controller also counts concurrent
+// requests.
+std::optional<plan::Condition> lack_of_room(const api::KafkaMirror& mirror, const std::vector<plan::MirrorReport>& all);
 
 // Pauses the mirrors of namespaces that have lost their permission or a prefix. It works from the brokers' list,
 // because a tenant can make its KafkaMirror invalid, or delete it without the finalizer.
