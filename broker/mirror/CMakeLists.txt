@@ -11,6 +11,7 @@ broker_library(mirror COLD KIND node
     control/follow_schemas.cc control/promotion_schemas.cc control/truncation.cc control/verification.cc control/watch.cc
     host/mirrors.cc
   TESTS spec_test.cc control/access_rules_test.cc control/decisions_test.cc control/follow_groups_test.cc
+    control/admin_test.cc control/follow_access_test.cc control/status_test.cc
     control/promotion_test.cc control/standby_test.cc control/truncation_test.cc
     copy/lost_keys_test.cc copy/partition_copy_test.cc source/fetch_stream_test.cc source/source_test.cc
   DEPS tiering groups kafka_client

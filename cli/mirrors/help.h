@@ -74,7 +74,7 @@ has, which reveals a forgotten producer.
 
 With `-o json`, it prints one object for a name, and otherwise a list. A number that is unknown is -1.
 
-- A mirror has `name`, `owner`, `properties`, `sourceClusterId`, `state`, `problems`,
+- A mirror has `name`, `owner`, `properties`, `sourceClusterId`, `state`, `problems`, `notes`,
   `lacksSettings`, `knowsTopics`, `lagRecords`, `lagBytes`, `lagMs`, `bytesPerSecond`, `timeLeftMs`,
   `groups`, `offsetsHeldBack`, `topics` and `applications`.
 - A topic has `name`, `state`, `problem`, `notes`, `leftOut`, `partitionCount`, `sizeBytes`,

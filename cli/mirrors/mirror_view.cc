@@ -169,6 +169,7 @@ nlohmann::json mirror_json(const MirrorStatus& mirror) {
           {"sourceClusterId", mirror.source_cluster_id},
           {"state", mirror.state},
           {"problems", mirror.problems},
+          {"notes", mirror.notes},
           {"lacksSettings", mirror.lacks_settings},
           {"knowsTopics", mirror.knows_topics},
           {"lagRecords", mirror.lag_records},
@@ -198,7 +199,7 @@ void print_mirror(std::ostream& out, const MirrorStatus& mirror) {
   if (const std::string url = property_of(mirror, protocol::mirror_property::kSchemasUrl); !url.empty())
     out << "Schemas:   from " << printable(url) << "\n";
   Table table({"TOPIC", "STATE", "PARTITIONS", "SIZE", "PROGRESS", "LAG", "LAG-RECORDS", "PROMOTED"});
-  std::vector<std::string> problems = mirror.problems, forgotten, notes;
+  std::vector<std::string> problems = mirror.problems, forgotten, notes = mirror.notes;
   std::map<std::string, std::vector<std::string>> topics_without;  // by setting
   if (mirror.lacks_settings && mirror.owner.empty())
     problems.emplace_back("Give the brokers the source's client settings again, with `mirror create --replace`.");

@@ -1,5 +1,6 @@
 #include "cli/mirrors/mirror_view.h"
 
+#include <nlohmann/json.hpp>
 #include <sstream>
 
 #include <gtest/gtest.h>
@@ -34,12 +35,15 @@ TEST(MirrorView, ShowsProgressHaltsAndWhatRemainsAtTheSource) {
                            .size_bytes = 1 << 30,
                            .records_at_source = 7});
   mirror.applications.push_back({.kind = "group", .name = "shop\x1b[2J", .topics = {"orders"}});
+  mirror.notes = {"a deny rule stays"};
+  EXPECT_EQ(mirror_json(mirror).at("notes").at(0), "a deny rule stays");
   std::ostringstream out;
   print_mirror(out, mirror);
-  for (const char* part : {"99% (1.0 MiB copied", "2.5s (1 record)", "Time left: unknown",
-                           "Problems:\n  orders, partitions 0,2: halted: diverged\n\n",
-                           "after the promotion:\n  bills: a producer still writes there", "bills: skipped 3 offsets",
-                           "orders,bills: a=1: unknown", "group  shop"}) {
+  for (const char* part :
+       {"99% (1.0 MiB copied", "2.5s (1 record)", "Time left: unknown",
+        "Problems:\n  orders, partitions 0,2: halted: diverged\n\n",
+        "after the promotion:\n  bills: a producer still writes there",
+        "Notes:\n  a deny rule stays\n  bills: skipped 3 offsets", "orders,bills: a=1: unknown", "group  shop"}) {
     EXPECT_NE(out.str().find(part), std::string::npos) << part << " in\n" << out.str();
   }
   EXPECT_EQ(out.str().find('\x1b'), std::string::npos);

@@ -25,6 +25,23 @@ bool covers_one(const Acl& acl, const Names& names) {
   return first != names.end() && covers(acl, *first);
 }
 
+// Turns the wildcard into the empty prefix.
+Acl normalized(Acl acl) {
+  if (!acl.is_prefix && acl.name == "*") {
+    acl.is_prefix = true;
+    acl.name.clear();
+  }
+  return acl;
+}
+
+// Whether the normalized ACLs have this one, or a prefix that covers it and is otherwise the same.
+bool is_among(Acl acl, const std::set<Acl>& acls) {
+  if (acls.contains(acl)) return true;
+  acl.is_prefix = true;
+  while (!acls.contains(acl) && !acl.name.empty()) acl.name.pop_back();
+  return acls.contains(acl);
+}
+
 // The members of a group are unknown, so its ACLs may concern any user.
 bool may_concern_anyone(const Acl& acl) {
   return acl.principal == metadata::kAnyone || acl.principal.starts_with(metadata::kGroupPrefix);
@@ -81,7 +98,9 @@ class Chooser {
     for (const Acl& acl : source.invalid_denials) invalid_denials_.add(acl);
     for (const Acl& acl : source.valid) {
       if (acl.type == ResourceType::topic && is_selected(acl)) principals_.insert(acl.principal);
+      if (!acl.allows) denials_.insert(normalized(acl));
     }
+    for (const Acl& acl : here.own) granted_.insert(normalized(acl));
   }
 
   AclChoice run() {
@@ -93,8 +112,11 @@ class Chooser {
     for (const auto& [acl, is_created] : chosen_) {
       if ((!is_created && !here_.copied.contains(acl)) || here_.deleted.contains(acl)) continue;
       permissions_.add(acl);
-      if (covers_trash(acl)) permissions_on_trash_.add(acl);
+      if (!covers_trash(acl)) continue;
+      permissions_on_trash_.add(acl);
+      granted_.insert(normalized(acl));
     }
+    find_closed_copies();
     parts_left_ = here_.room;
     for (const Acl& acl : source_.valid) {
       if (!acl.allows && (here_.copied.contains(acl) || is_selected(acl) || permissions_.has(acl))) take_denial(acl);
@@ -105,8 +127,9 @@ class Chooser {
     for (const Acl& acl : here_.copied) {
       const bool is_denial = !acl.allows && acl.type == ResourceType::topic && !here_.deleted.contains(acl);
       const Names& guarded = here_.is_copied_by_source ? here_.own_topics : here_.promoted;
-      if (is_denial && (covers_one(acl, guarded) || (covers_trash(acl) && permissions_on_trash_.has(acl))))
-        choose(acl, false);
+      if (!is_denial || !(covers_one(acl, guarded) || (covers_trash(acl) && permissions_on_trash_.has(acl)))) continue;
+      choose(acl, false);
+      if (!is_among(acl, denials_)) choice_.lifted.push_back(acl);
     }
     fit_into_room();
     return std::move(choice_);
@@ -133,6 +156,7 @@ class Chooser {
       choice_.problem = "a permission of " + acl.principal +
                         " is narrowed or left out, because it covers the deleted topic " +
                         *here_.trashed.lower_bound(stem_of(acl)) + "; remove that with `millrace topic purge`";
+      withheld_.push_back(acl);
     }
     choose(acl, !is_too_wide);
     if (!is_too_wide || !is_pattern(acl) || here_.copied.contains(acl)) return;
@@ -143,6 +167,21 @@ class Chooser {
       choice_.problem = "a permission of " + acl.principal + " is left out, because it may cover " +
                         (acl.type == ResourceType::group ? "groups" : "transactional IDs") +
                         " of this cluster's own topics; grant what the applications need here";
+    }
+  }
+
+  void find_closed_copies() {
+    for (const std::string& name : here_.trashed) {
+      const auto is_missing = [&](const Acl& acl) {
+        if (!covers(acl, name)) return false;
+        Acl part = acl;
+        part.is_prefix = false;
+        part.name = name;
+        if (is_among(part, granted_)) return false;
+        part.operation = acl::Operation::all;
+        return !is_among(part, granted_);
+      };
+      if (here_.copies.contains(name) && std::ranges::any_of(withheld_, is_missing)) choice_.closed.insert(name);
     }
   }
 
@@ -195,9 +234,7 @@ class Chooser {
       part.is_prefix = are_prefixes;
       part.name = *at;
       if (!chosen_.contains(part) && parts_left_ == 0) {
-        part.is_prefix = true;
-        part.name = stem_of(pattern);
-        unfinished_.insert(std::move(part));
+        unfinished_.insert(normalized(pattern));
         note_lack_of_room();
         return false;
       }
@@ -212,10 +249,7 @@ class Chooser {
   void keep_copied_parts() {
     if (unfinished_.empty()) return;
     for (const Acl& acl : here_.copied) {
-      Acl pattern = acl;
-      pattern.is_prefix = true;
-      while (!unfinished_.contains(pattern) && !pattern.name.empty()) pattern.name.pop_back();
-      if (unfinished_.contains(pattern) && (!acl.allows || !invalid_denials_.has(acl))) choose(acl, false);
+      if (is_among(acl, unfinished_) && (!acl.allows || !invalid_denials_.has(acl))) choose(acl, false);
     }
     unfinished_.clear();
   }
@@ -259,14 +293,17 @@ class Chooser {
   const SourceAcls& source_;
   const AccessHere& here_;
   Overlaps invalid_denials_;
+  std::set<Acl> denials_;       // of the source, normalized
   Names principals_;            // that have ACLs on the selected topics
   std::map<Acl, bool> chosen_;  // whether it may be created
   Overlaps permissions_;        // those that will exist
   Overlaps permissions_on_trash_;
+  std::set<Acl> granted_;          // those and this cluster's own ACLs, normalized
+  std::vector<Acl> withheld_;      // new permissions that cover the trash
   Overlaps missing_denials_;       // that limit a permission, and have no room
   std::vector<Acl> wide_denials_;  // of topics
   size_t parts_left_ = 0;          // that narrow() may add
-  std::set<Acl> unfinished_;       // the patterns that it has cut short, as prefixes
+  std::set<Acl> unfinished_;       // the patterns that it has cut short, normalized
   AclChoice choice_;
 };
 

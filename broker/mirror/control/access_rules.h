@@ -39,6 +39,7 @@ struct AccessHere {
   std::set<metadata::Acl> deleted{};  // those of `copied` that do not exist
   bool is_copied_by_source = false;   // the source is also the standby of some topics
   size_t room = metadata::kMirroredAccessMax;
+  std::set<metadata::Acl> own{};  // that were set here; needed only if there is trash
 };
 
 struct AclChoice {
@@ -46,6 +47,8 @@ struct AclChoice {
   std::vector<metadata::Acl> kept{};
   Names narrowed{};       // the copies that have got ACLs of their own in place of a pattern
   std::string problem{};  // why some are left out
+  Names closed{};         // the copies that lack a permission, because the trash has a topic with their name
+  std::vector<metadata::Acl> lifted{};  // the denials in `kept` that the source no longer has
 };
 
 // Renames like Spec::principal_here(), but a name never turns into the wildcard, and a denial for everyone remains one.

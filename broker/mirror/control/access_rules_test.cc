@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <random>
+#include <utility>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -106,6 +107,32 @@ TEST_F(AccessRules, the_trash_of_this_cluster_stays_closed_also_if_a_copy_has_th
   EXPECT_THAT(choose({}).kept, IsEmpty());
   here_.copied.insert(allow("eve", "*"));
   EXPECT_THAT(choose({{allow("eve", "*")}}).kept, UnorderedElementsAre(allow("eve", "*"), deny("eve", "shop")));
+}
+
+TEST_F(AccessRules, a_copy_is_closed_only_if_the_trash_costs_it_a_permission) {
+  Acl read = allow("ann", "sh>");
+  read.operation = acl::Operation::read;
+  here_.trashed = {"shop-old"};
+  EXPECT_THAT(choose({{read, allow("bob", "shop-old")}}).closed, IsEmpty());
+  here_.trashed = {"orders", "shop"};
+  EXPECT_THAT(choose({{read, deny("eve", "orders")}}).closed, UnorderedElementsAre("shop"));
+  here_.own = {allow("bob", "shop"), allow("ann", "orders"), deny("ann", "shop")};
+  EXPECT_THAT(choose({{read}}).closed, UnorderedElementsAre("shop"));
+  here_.own = {allow("ann", "*")};
+  EXPECT_THAT(choose({{read}}).closed, IsEmpty());
+  here_.copied = std::exchange(here_.own, {});
+  EXPECT_THAT(choose({{read, allow("ann", "*")}}).closed, IsEmpty());
+  EXPECT_THAT(choose({{read}}).closed, UnorderedElementsAre("shop")) << "the wildcard is about to be removed";
+}
+
+TEST_F(AccessRules, a_kept_denial_counts_as_lifted_unless_the_source_has_it_or_its_pattern) {
+  here_ = {.copies = {"orders"}, .promoted = {"shop"}, .own_topics = {"shop"}, .trashed = {"old"}};
+  here_.copied = {allow("eve", "*"), deny("eve", "old"), deny("eve", "orders"), deny("bob", "shop"),
+                  deny("kim", "shop")};
+  EXPECT_THAT(choose({{allow("eve", "*"), deny("eve", "old"), deny("bob", "*"), deny("kim", "shop")}}).lifted,
+              IsEmpty());
+  EXPECT_THAT(choose({{allow("eve", "*"), deny("bob", "o>"), deny("kim", "sh>")}}).lifted,
+              UnorderedElementsAre(deny("eve", "old"), deny("bob", "shop")));
 }
 
 TEST_F(AccessRules, long_names_use_up_the_room_without_delaying_a_revocation) {

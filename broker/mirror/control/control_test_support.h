@@ -5,6 +5,8 @@
 #include "broker/metadata/records/image_builder.h"
 #include "broker/mirror/control/tasks.h"
 #include "broker/mirror/source/source_test_support.h"
+#include "broker/protocol/messages/describe_acls.h"
+#include "broker/protocol/messages/describe_client_quotas.h"
 #include "broker/replication/replication_test_support.h"
 
 namespace millrace::mirror {
@@ -30,6 +32,29 @@ class ControlTest : public ::testing::Test {
   void record(const metadata::MetadataRecord& change) {
     builder_.apply(builder_.current().applied.next(), change);
     images_.publish(builder_.image());
+  }
+  // Replaces the mirror by one that copies ACLs and quotas, but no groups.
+  void copy_access(std::vector<metadata::Acl> copied = {}) {
+    for (const metadata::Acl& acl : copied) record(metadata::AclRecord{acl, true});
+    const ConfigValues properties{{"bootstrap.servers", server_.address.to_string()},
+                                  {"topics.pattern", ".*"},
+                                  {"acls.enable", "true"},
+                                  {"quotas.enable", "true"}};
+    record(metadata::MirrorRecord{
+        "m", std::make_shared<const Mirror>(Mirror{.name = "m", .properties = properties, .acls = std::move(copied)})});
+    server_.serve<protocol::DescribeClientQuotasRequest>(
+        [](const auto&) { return protocol::DescribeClientQuotasResponse(); });
+    server_.serve<protocol::DescribeAclsRequest>([this](const auto&) {
+      protocol::DescribeAclsResponse response;
+      for (const metadata::Acl& acl : acls_at_source_) {
+        response.resources.push_back(
+            {static_cast<int8_t>(acl.type),
+             acl.name,
+             static_cast<int8_t>(acl.pattern()),
+             {{acl.principal, acl.host, static_cast<int8_t>(acl.operation), static_cast<int8_t>(acl.permission())}}});
+      }
+      return response;
+    });
   }
   void create(const std::string& name, const Uuid& id, int32_t partitions) {
     record(metadata::TopicRecord{id, name});
@@ -62,6 +87,7 @@ class ControlTest : public ::testing::Test {
   const std::unique_ptr<io::sim::SimEventLoop> loop_ = scheduler_.make_loop();
   FakeSource server_{network_, *loop_};
   protocol::MetadataResponse at_source_;
+  std::vector<metadata::Acl> acls_at_source_;
   metadata::ImageBuilder builder_;
   metadata::ImageStore images_;
   Context context_ = [this] {
@@ -69,6 +95,7 @@ class ControlTest : public ::testing::Test {
     context.loop = loop_.get();
     context.clock = &machine_.clock;
     context.fs = &machine_.fs;
+    context.network = &network_;
     context.images = &images_;
     context.data_directory = "/data";
     context.is_controller = [] { return true; };

@@ -97,7 +97,11 @@ AccessHere access_here(const Watch& watch, const Spec& spec, const metadata::Clu
   here.is_copied_by_source = watch.is_copied_by_source;
   size_t others = 0;
   if (image.acls) {
-    for (const auto& each : image.acls->all) others += here.copied.contains(each.first) ? 0U : 1U;
+    for (const auto& each : image.acls->all) {
+      if (here.copied.contains(each.first)) continue;
+      ++others;
+      if (!here.trashed.empty()) here.own.insert(each.first);
+    }
   }
   here.room = std::min(here.room, metadata::kAclsMax - std::min(others, metadata::kAclsMax));
   return here;
@@ -138,6 +142,8 @@ Task<Status> follow_acls(Watch& watch, Source& source) {
   Task<Status> changed = change(watch.context, {std::move(command)});
   CO_TRY(co_await changed);
   watch.narrowed_acls = std::move(choice.narrowed);
+  watch.closed_copies = std::move(choice.closed);
+  watch.lifted_denials = std::move(choice.lifted);
   watch.note(kChoosingAcls, choice.problem.empty() ? ok() : Error{Errc::io, choice.problem});
   co_return ok();
 }
@@ -200,6 +206,7 @@ Task<Status> follow_access(Watch& watch, Source& source) {
   watch.note(kCopyingQuotas, quotas);
   if (is_needed && source.access().spec.copies_acls) co_return co_await follow_acls(watch, source);
   watch.narrowed_acls.clear();
+  watch.closed_copies.clear();
   watch.note(kChoosingAcls, ok());
   co_return ok();
 }

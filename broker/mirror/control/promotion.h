@@ -85,6 +85,7 @@ class Promotion {
   Task<Status> plan();
   Task<Status> wait_for_copies(const Ends* ends);
   Task<Status> set_message(Message from, Message to);
+  void name_closed_copies();
   Task<Status> make_source_read_only();
   Task<Done> name_open_transactions(const Ends* stable, const Ends* ends);
   Task<Result<Ends>> read_ends(Bound bound);

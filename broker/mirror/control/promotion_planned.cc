@@ -132,6 +132,16 @@ Task<Status> Promotion::set_message(Message from, Message to) {
   co_return co_await context_.step_topics(std::move(steps));
 }
 
+// A promoted topic gets no new permission, so a later purge would not help.
+void Promotion::name_closed_copies() {
+  for (const MirroredTopic* const entry : topics_) {
+    if (!watch_.closed_copies.contains(entry->name)) continue;
+    obstacle("Applications would lose their access to topic " + entry->name +
+             ", because its ACLs would also open a deleted topic with that name. Remove that with `millrace topic "
+             "purge`, or create the same ACLs here.");
+  }
+}
+
 Task<Status> Promotion::make_source_read_only() {
   // The producers must not pause for a switch that is known to fail.
   if (is_for_all(request_) && watch_.problems.contains(kCopyingOffsets)) {
@@ -141,7 +151,9 @@ Task<Status> Promotion::make_source_read_only() {
   }
   // Afterwards the source's mirror lists all these topics, so their new ACLs would look like narrowed patterns.
   // copy_last_settings() reports a failure.
-  [[maybe_unused]] const Status tried = co_await follow_access(watch_, source_);
+  const Status access = co_await follow_access(watch_, source_);
+  if (access) name_closed_copies();
+  if (is_blocked()) co_return ok();
   switch_until_ms_ = context_.clock->wall_ms() + kSwitchLeaseMs;
   CO_TRY(co_await set_message(Message::none, Message::refuse_writes));
   for (const TimePoint end = context_.clock->now() + kPatience;;) {
@@ -254,6 +266,7 @@ Task<Status> Promotion::copy_last_settings() {
                     "The ACLs cannot be copied, so a revoked permission could stay: " + message_of(access.error()) +
                         ". To promote anyway, replace the mirror with one without --acls."};
   }
+  if (access) name_closed_copies();
   const Status configs = co_await follow_group_configs(watch_, source_);
   for (const Status& outcome : {access, configs}) {
     if (!outcome) add_bounded(response_.warnings, message_of(outcome.error()));

@@ -247,13 +247,14 @@ class PlannedPromotion : public PromotionDecisions {
     show_at_source("t", id_);
     server_.serve<protocol::DescribeConfigsRequest>([](const auto&) { return protocol::DescribeConfigsResponse(); });
     server_.serve<protocol::ListOffsetsRequest>([this](const auto& request) { return list_ends(request); });
-    context_.network = &network_;
     context_.config.static_values = &static_values_;
     context_.call_broker = [this](BrokerId, Step, const Bytes&, Duration, const auto& done) {
       done(metadata::encode_value(SurveyResponse{survey_.topics, {}}));
     };
     context_.change_metadata = [this](const metadata::ChangeMirrors& command, const auto& done) {
-      for (const TopicStep& step : std::get<metadata::StepTopics>(command.change).steps) put(step.next.value());
+      if (const auto* const stepped = std::get_if<metadata::StepTopics>(&command.change)) {
+        for (const TopicStep& step : stepped->steps) put(step.next.value());
+      }
       done(ok());
     };
     request_.topic_names = {"t"};
@@ -266,7 +267,7 @@ class PlannedPromotion : public PromotionDecisions {
     for (const auto& asked : request.topics.at(0).partitions) {
       auto& told = response.topics.back().partitions.emplace_back();
       told.partition_index = asked.partition_index;
-      told.offset = asked.partition_index == 0 ? 101 : 0;
+      told.offset = asked.partition_index == 0 ? source_end_ : 0;
     }
     at_source_.topics.front().partitions.resize(2);
     at_source_.topics.front().partitions.back().partition_index = 1;
@@ -274,12 +275,61 @@ class PlannedPromotion : public PromotionDecisions {
   }
 
   ConfigValues static_values_;
+  int64_t source_end_ = 101;
 };
 
 TEST_F(PlannedPromotion, it_waits_for_the_last_record_even_if_the_source_gets_a_partition_meanwhile) {
   const Response response = run(promote(watch_, request_)).value();
   EXPECT_THAT(response.obstacles, ElementsAre(HasSubstr("up to offset 100, and the source ends at 101")));
   EXPECT_EQ(find_mirrored(*context_.image(), id_)->stage, Stage::copying);
+}
+
+// The copy is complete. The source has a permission for t, and the trash has another topic with that name.
+class PromotionBesideTrash : public PlannedPromotion {
+ protected:
+  PromotionBesideTrash() {
+    source_end_ = 100;
+    copy_access();
+    acls_at_source_ = {{.name = "t", .principal = "User:ann", .host = "*"}};
+    record(metadata::TrashRecord{trashed_, metadata::TrashedTopic{.id = trashed_, .name = "t"}});
+  }
+
+  Response attempt() { return run(promote(watch_, request_)).value(); }
+
+  const Uuid trashed_ = Uuid::from_random(8, 9);
+};
+
+TEST_F(PromotionBesideTrash, it_waits_for_the_purge) {
+  EXPECT_THAT(attempt().obstacles, ElementsAre(HasSubstr("`millrace topic purge`")));
+  EXPECT_EQ(find_mirrored(*context_.image(), id_)->stage, Stage::copying);
+  record(metadata::TrashRecord{trashed_, std::nullopt});
+  EXPECT_THAT(attempt().promoted, ElementsAre("t"));
+}
+
+TEST_F(PromotionBesideTrash, it_goes_on_once_the_permission_is_granted_here) {
+  EXPECT_THAT(attempt().promoted, IsEmpty());
+  record(metadata::AclRecord{acls_at_source_.front(), true});
+  EXPECT_THAT(attempt().promoted, ElementsAre("t"));
+}
+
+TEST_F(PromotionBesideTrash, it_can_be_forced) {
+  EXPECT_THAT(attempt().promoted, IsEmpty());
+  request_.force = true;
+  EXPECT_THAT(attempt().promoted, ElementsAre("t"));
+}
+
+TEST_F(PromotionBesideTrash, a_millrace_source_is_not_made_read_only_in_vain) {
+  auto& feature = server_.versions.finalized_features.emplace_back();
+  feature.name = metadata::kVersionFeature;
+  feature.max_version_level = metadata::kMirrorsLevel;
+  server_.serve<Request>([](const Request& request) {
+    EXPECT_TRUE(request.hand_overs.empty());
+    return Response();
+  });
+  request_.waits = true;
+  EXPECT_THAT(attempt().obstacles, ElementsAre(HasSubstr("`millrace topic purge`")));
+  EXPECT_TRUE(watch_.source_has_mirrors);
+  EXPECT_EQ(find_mirrored(*context_.image(), id_)->message, Message::none);
 }
 
 }  // namespace

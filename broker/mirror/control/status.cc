@@ -3,6 +3,7 @@
 #include <ranges>
 
 #include "broker/base/printable.h"
+#include "broker/mirror/control/promotion.h"
 #include "broker/mirror/control/tasks.h"
 
 namespace millrace::mirror {
@@ -154,6 +155,14 @@ void add_applications(const Watch& watch, const metadata::ClusterImage& image, R
   for (const auto& [producer, topics] : producers) add("producer", name_of(watch, producer), topics, {});
 }
 
+void add_lifted_denials(const Watch& watch, const metadata::ClusterImage& image, Response::MirrorStatus& status) {
+  for (const metadata::Acl& acl : watch.lifted_denials) {
+    if (!image.acls || image.acls->all.find(acl) == nullptr) continue;
+    add_bounded(status.notes,
+                message_of({Errc::io, "The source has lifted a deny rule that stays here: " + acl.to_string()}));
+  }
+}
+
 // The source's own growth counts, so the time follows from how fast the lag shrinks.
 int64_t time_left_ms(const Watch& watch, const Response::MirrorStatus& status) {
   if (status.lag_bytes == 0 || (status.lag_ms >= 0 && status.lag_ms < kConfirmedWithinMs && status.lag_records >= 0))
@@ -263,6 +272,7 @@ Response::MirrorStatus status_of(const Watch& watch, const metadata::ClusterImag
   status.time_left_ms = time_left_ms(watch, status);
   status.state = state_of(watch, mirror, status.topics);
   add_applications(watch, image, status);
+  add_lifted_denials(watch, image, status);
   return status;
 }
 

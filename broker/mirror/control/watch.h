@@ -90,6 +90,8 @@ struct Watch {
   std::map<Uuid, std::string> topic_problems;
   std::map<std::string, std::vector<std::string>> left_out;  // settings, by topic
   std::set<std::string, std::less<>> narrowed_acls;          // see AclChoice::narrowed
+  std::set<std::string, std::less<>> closed_copies;          // see AclChoice::closed
+  std::vector<metadata::Acl> lifted_denials;  // see AclChoice::lifted; from the last time that ACLs were copied
   std::map<Uuid, std::vector<Offset>> source_ends;
   std::map<ProducerId, std::string> transactional_ids;
 

@@ -1,0 +1,66 @@
+// What a round of ACLs and quotas tells the controller and the status.
+#include <string>
+#include <variant>
+#include <vector>
+
+#include <gmock/gmock.h>
+
+#include "broker/mirror/control/control_test_support.h"
+
+namespace millrace::mirror {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
+
+// The topic t is promoted, and has a copied denial. The topic u is a copy.
+class FollowedAccess : public ControlTest {
+ protected:
+  FollowedAccess() {
+    create("t", id_, 1);
+    put({.id = id_, .name = "t", .mirror = "m", .stage = Stage::promoted});
+    create("u", copy_.id, 1);
+    put(copy_);
+    copy_access({denial_});
+    context_.change_metadata = [this](const metadata::ChangeMirrors& command, const auto& done) {
+      if (const auto* const quotas = std::get_if<metadata::FollowQuotas>(&command.change))
+        trusts_.push_back(quotas->is_from_administrator);
+      done(ok());
+    };
+  }
+
+  Response::MirrorStatus round() {
+    EXPECT_TRUE(run(watch_.prepare(source_)));
+    EXPECT_TRUE(run(follow_access(watch_, source_)));
+    return status_of(watch_, *context_.image(), false);
+  }
+
+  const metadata::Acl denial_{.name = "t", .principal = "User:eve", .host = "*", .allows = false};
+  MirroredTopic copy_{.id = Uuid::from_random(3, 4), .name = "u", .mirror = "m"};
+  std::vector<bool> trusts_;
+};
+
+TEST_F(FollowedAccess, a_lifted_denial_is_a_note_and_no_problem_for_as_long_as_it_stays) {
+  acls_at_source_ = {denial_};
+  EXPECT_THAT(round().notes, IsEmpty());
+  acls_at_source_.clear();
+  const Response::MirrorStatus status = round();
+  EXPECT_THAT(status.notes, ElementsAre(HasSubstr(denial_.to_string())));
+  EXPECT_THAT(status.problems, IsEmpty());
+  copy_.stage = Stage::promoted;
+  put(copy_);
+  EXPECT_EQ(round().notes, status.notes);
+  record(metadata::AclRecord{denial_, false});
+  EXPECT_THAT(round().notes, IsEmpty());
+}
+
+TEST_F(FollowedAccess, quotas_count_as_an_administrators_only_once_the_source_has_proved_to_be_one) {
+  round();
+  watch_.is_source_administrator = true;
+  round();
+  EXPECT_EQ(trusts_, (std::vector<bool>{false, true}));
+}
+
+}  // namespace
+}  // namespace millrace::mirror
