@@ -113,13 +113,17 @@ class BadSource(MirrorTest):
         self.copy.reaches(self.topic, "Copying")
 
     def test_a_tenants_source_cannot_hold_an_answer_back_until_its_mirror_is_paused(self) -> None:
-        is_held, may_answer = threading.Event(), threading.Event()
+        is_held, may_answer, has_next_round = threading.Event(), threading.Event(), threading.Event()
+        connection = threading.local()  # The proxy has a thread for each.
         self.addCleanup(may_answer.set)
 
         def hold(api: int, response: bytes) -> Iterator[bytes]:
             if api == SCHEMAS["DescribeConfigs"].key and b"team.late" in response:
+                connection.was_held = True
                 is_held.set()
                 may_answer.wait(60)
+            elif api == SCHEMAS["Metadata"].key and hasattr(connection, "was_held"):
+                has_next_round.set()
             yield framed(response)
 
         self.proxy.fault = hold
@@ -129,7 +133,7 @@ class BadSource(MirrorTest):
         wait(is_held.is_set, "the mirror asks for the topic's settings")
         self.target.command("mirror", "pause", "team_old")
         may_answer.set()
-        time.sleep(3)  # The answer must have no effect, so there is nothing to wait for.
+        wait(has_next_round.is_set, "the mirror has dealt with the answer")
         self.assertNotIn("team.late", self.target.topics())
         self.target.command("mirror", "resume", "team_old")
         wait(lambda: "team.late" in self.target.topics(), "the topic is copied")

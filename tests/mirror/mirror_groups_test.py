@@ -11,6 +11,7 @@ from tests.support.secure import acl
 from tests.mirror.sides import Side
 
 GROUP, LETTERS = 32, "errors.deadletterqueue.topic.name"
+DENY = 2
 ANY_ACL = {"ResourceTypeFilter": 1, "ResourceNameFilter": None, "PatternTypeFilter": 1, "PrincipalFilter": None, "HostFilter": None,
            "Operation": 1, "PermissionType": 1}
 
@@ -220,15 +221,16 @@ class Access(PairTest):
         target.create(own := f"{self.name}-own")
         target.delete(target.create(trashed := f"{self.name}-trashed"))
         allow(target, acl("mia", "DESCRIBE", "CLUSTER"), common := acl("bob", "READ", "TOPIC", own))
-        allow(source, common, acl("eve", "ALL", "TOPIC", trashed), acl("ann", "READ", "TOPIC", self.name))
+        allow(source, common, acl("eve", "ALL", "TOPIC", trashed))
         mirror = self.mirror("--acls", source=source, target=target)
         back = self.mirror("--source-config", login(), source=target, target=source, address=target.broker.at["LOGIN"])
         mirror.copies(source.create(trashed))
-        for one in (back, mirror):
-            one("resume")
-            time.sleep(2)  # A round that must not adopt the common ACL.
+        wait(lambda: back.status()["knowsTopics"], "the source's mirror has called the target")
+        allow(source, acl("ann", "READ", "TOPIC", self.name))
+        wait(lambda: "User:ann" in principals(target), "a round has passed, which must not adopt the common ACL")
         wait(lambda: "topic purge" in str(mirror.status()["problems"]), "the mirror names the remedy")
         self.assertEqual(principals(target), {"User:mia", "User:bob", "User:ann"})
+        wait(lambda: "would lose their access" in str(mirror("promote", fails=True)), "a planned promotion is refused")
         target.command("topic", "purge", trashed)
         wait(lambda: "User:eve" in principals(target), "the other ACL is copied")
         allow(target, second := acl("bob", "READ", "TOPIC", self.name))
@@ -255,6 +257,19 @@ class Access(PairTest):
         wait(lambda: "topic purge" in str(mirror.status()["problems"]), "the mirror leaves the ACL out")
         self.assertEqual(principals(target), {"User:ann"})
 
+    def test_a_lifted_denial_of_a_promoted_topic_is_noted_and_does_not_stop_a_promotion(self) -> None:
+        source, target = self.own(secured()), self.own(secured())
+        topics = source.create(self.name), source.create(f"{self.name}-later")
+        allow(source, {**acl("eve", "READ", "TOPIC", self.name), "PermissionType": DENY})
+        (mirror := self.mirror("--acls", source=source, target=target)).copies(*topics)
+        mirror("promote", "--wait", "--keep-source", "--topics", self.name)
+        source.demand("DeleteAcls", 2, Filters=[ANY_ACL])
+        wait(lambda: "User:eve" in str(mirror.status()["notes"]), "the status names the denial")
+        self.assertEqual(mirror.status()["problems"], [])
+        mirror("promote", "--wait", "--keep-source")
+        self.assertEqual(principals(target), {"User:eve"})
+        self.assertIn("User:eve", str(mirror.status()["notes"]))
+
     def test_a_former_primary_does_not_narrow_a_prefix_for_its_trash(self) -> None:
         east, west, forth, _ = self.pair("--acls", east=secured(), west=secured())
         east.delete(east.create(f"{self.name}-old"))
@@ -264,15 +279,15 @@ class Access(PairTest):
 
     def test_a_common_acl_follows_the_primary_after_a_needless_promotion_and_a_restart(self) -> None:
         east, west, forth, back = self.pair("--acls", east=secured(), west=secured())
-        back("resume")
-        time.sleep(2)  # The mirror of east sees that it is the primary.
+        back("promote", "--wait")  # It succeeds once the mirror of east has seen that it is the primary.
         back("promote", "--force")  # It has nothing to promote, and must go on.
         crash(west)
         west.start()
         for side in (west, east):
             allow(side, acl("ann", "READ", "TOPIC", self.name))
-        time.sleep(12)  # The mirror of east calls every 8 seconds, and nothing shows that west has adopted the ACL.
-        self.assertEqual(forth.status()["problems"], [])
+        allow(east, acl("bob", "READ", "TOPIC", self.name))
+        wait(lambda: "User:bob" in principals(west), "west has seen the common ACL")
+        wait(lambda: not forth.status()["problems"], lambda: f"west has adopted it: {forth.status()}")
         east.demand("DeleteAcls", 2, Filters=[ANY_ACL])
         wait(lambda: not principals(west), "the revocation arrives")
 
