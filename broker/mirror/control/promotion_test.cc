@@ -289,6 +289,7 @@ class PromotionBesideTrash : public PlannedPromotion {
  protected:
   PromotionBesideTrash() {
     source_end_ = 100;
+    at_source_.topics.front().partitions.emplace_back().partition_index = 1;
     copy_access();
     acls_at_source_ = {{.name = "t", .principal = "User:ann", .host = "*"}};
     record(metadata::TrashRecord{trashed_, metadata::TrashedTopic{.id = trashed_, .name = "t"}});
@@ -307,13 +308,13 @@ TEST_F(PromotionBesideTrash, it_waits_for_the_purge) {
 }
 
 TEST_F(PromotionBesideTrash, it_goes_on_once_the_permission_is_granted_here) {
-  EXPECT_THAT(attempt().promoted, IsEmpty());
+  EXPECT_THAT(attempt().obstacles, ElementsAre(HasSubstr("would lose their access")));
   record(metadata::AclRecord{acls_at_source_.front(), true});
   EXPECT_THAT(attempt().promoted, ElementsAre("t"));
 }
 
 TEST_F(PromotionBesideTrash, it_can_be_forced) {
-  EXPECT_THAT(attempt().promoted, IsEmpty());
+  EXPECT_THAT(attempt().obstacles, ElementsAre(HasSubstr("would lose their access")));
   request_.force = true;
   EXPECT_THAT(attempt().promoted, ElementsAre("t"));
 }
