@@ -20,8 +20,8 @@ inline bool has_acl(const ClusterImage& image, const Acl& acl) {
 // Fails with policy_violation if the rule applies, and no user could change ACLs after this change.
 Status check_administrator(const ClusterImage& image, const AdministratorRule& rule, const std::set<Acl>& added,
                            const std::set<Acl>& removed);
-// Fails with policy_violation beyond kAclsMax.
-Status check_room_for_acls(const ClusterImage& image, size_t more);
+// Fails with policy_violation if the ACLs would grow beyond kAclsMax, or beyond 32 MiB of names.
+Status check_room_for_acls(const ClusterImage& image, const std::set<Acl>& added, const std::set<Acl>& removed);
 
 // The reply of a command with one item.
 inline Decision<AccessReply> only_item(Status outcome) {

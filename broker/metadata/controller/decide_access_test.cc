@@ -109,6 +109,22 @@ TEST_F(AccessTest, an_owner_can_narrow_a_permission_in_a_full_cluster) {
   EXPECT_TRUE(change(command).items.at(0));
 }
 
+TEST_F(AccessTest, long_acls_stop_while_all_still_fit_into_one_response) {
+  const auto long_acl = [](size_t i) { return reading(std::to_string(100'000 + i) + std::string(1008, 'x')); };
+  PutUser command = anna("ns/anna", "p");
+  command.acls = {long_acl(0).fields()};
+  ASSERT_TRUE(change(command).items.at(0));
+  constexpr size_t kFitting = 32 << 10;  // each has 1 KiB
+  for (size_t i = 1; i < kFitting - 1; ++i)
+    cluster.state.apply(cluster.image().applied.next(), AclRecord{long_acl(i), true});
+  EXPECT_TRUE(change(CreateAcls{.acls = {long_acl(kFitting).fields()}}).items.at(0));
+  EXPECT_FALSE(change(CreateAcls{.acls = {reading("more").fields()}}).items.at(0));
+  command.acls.push_back(reading("more").fields());
+  EXPECT_FALSE(change(command).items.at(0));
+  command.acls = {reading("more").fields(), reading("others").fields()};
+  EXPECT_TRUE(change(command).items.at(0));
+}
+
 TEST_F(AccessTest, another_owner_neither_takes_nor_removes_a_user) {
   ASSERT_TRUE(change(anna("ns/anna", "p")).items.at(0));
   PutUser other = anna("other/anna", "q");

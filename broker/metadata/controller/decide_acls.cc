@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <set>
 
+#include "broker/metadata/commands/mirror_commands.h"
 #include "broker/metadata/controller/access_decisions.h"
 
 namespace millrace::metadata {
@@ -61,9 +62,21 @@ Status check_administrator(const ClusterImage& image, const AdministratorRule& r
                "cluster to an administrator"};
 }
 
-Status check_room_for_acls(const ClusterImage& image, size_t more) {
-  if (more == 0 || (image.acls ? image.acls->all.size() : 0) + more <= kAclsMax) return ok();
-  return Error{Errc::policy_violation, "a cluster has at most " + std::to_string(kAclsMax) + " ACLs"};
+Status check_room_for_acls(const ClusterImage& image, const std::set<Acl>& added, const std::set<Acl>& removed) {
+  // A standby and Kafka's tools read all ACLs in one response.
+  constexpr size_t kBytesMax = 32 << 20;
+  const size_t count = (image.acls ? image.acls->all.size() : 0) + added.size() - removed.size();
+  if (added.size() > removed.size() && count > kAclsMax)
+    return Error{Errc::policy_violation, "a cluster has at most " + std::to_string(kAclsMax) + " ACLs"};
+  size_t bytes = 0, freed = 0;
+  for (const Acl& acl : added) bytes += text_bytes(acl);
+  for (const Acl& acl : removed) freed += text_bytes(acl);
+  if (bytes <= freed || count * 3 * acl::kAclTextBytesMax <= kBytesMax) return ok();
+  if (image.acls) {
+    for (const auto& each : image.acls->all) bytes += text_bytes(each.first);
+  }
+  if (bytes - freed <= kBytesMax) return ok();
+  return Error{Errc::policy_violation, "the names and principals of a cluster's ACLs have at most 32 MiB"};
 }
 
 Decision<AccessReply> decide_access(const ClusterImage& image, const CreateAcls& command, Timestamp) {
@@ -78,7 +91,7 @@ Decision<AccessReply> decide_access(const ClusterImage& image, const CreateAcls&
     decision.reply.items.push_back(acl ? ok() : acl.error());
     if (acl && !has_acl(image, *acl)) added.insert(std::move(*acl));
   }
-  Status outcome = check_room_for_acls(image, added.size());
+  Status outcome = check_room_for_acls(image, added, {});
   if (outcome) outcome = check_administrator(image, command.rule, added, {});
   conclude(decision, outcome, added, true);
   return decision;

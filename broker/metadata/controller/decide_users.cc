@@ -105,7 +105,7 @@ Status add_owned_acls(const ClusterImage& image, const User& before, const User&
   for (const Acl& acl : before.owned.acls) {
     if (!after.owned.acls.contains(acl) && has_acl(image, acl)) removed.insert(acl);
   }
-  TRY(check_room_for_acls(image, added.size() - std::min(added.size(), removed.size())));
+  TRY(check_room_for_acls(image, added, removed));
   TRY(check_administrator(image, rule, added, removed));
   for (const Acl& acl : added) add(records, AclRecord{acl, true});
   for (const Acl& acl : removed) add(records, AclRecord{acl, false});
