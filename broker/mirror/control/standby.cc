@@ -56,10 +56,13 @@ MirroredTopic with_message(MirroredTopic entry, Message message) {
   return entry;
 }
 
-// Prefers the mirror that has had the topics, and then one that selects them.
+// Prefers the mirror that has had the topics, and then one that selects them. A tenant's source can claim any cluster
+// ID, so a tenant's mirror gets no new topics from an administrator's standby, and none at all once it is released.
 const Mirror* find_mirror_back(const metadata::ClusterImage& image, const Request& request) {
   const Mirror* best = nullptr;
   int best_rank = 0;
+  const bool is_from_tenant =
+      std::ranges::any_of(request.properties, [](const auto& one) { return one.name == keys::kTenantPrefixes; });
   for (const auto& each : mirrors_of(image).by_name) {
     const Mirror& mirror = *each.second;
     const Result<Spec> spec = Spec::parse(mirror.properties);
@@ -72,6 +75,8 @@ const Mirror* find_mirror_back(const metadata::ClusterImage& image, const Reques
       selects_all = selects_all && (topic == nullptr || spec->has_topic(topic->name));
       sees_all = sees_all && (topic == nullptr || spec->may_see(topic->name));
     }
+    const bool is_released = mirror.is_paused && mirror.owner.empty();
+    if (spec->tenant_prefixes && (is_released || (!is_from_tenant && !had_one))) continue;
     const int rank = sees_all ? 4 * int{had_one} + 2 * int{selects_all} + int{mirror.name == request.name} : 0;
     if (rank > best_rank) best = &mirror;
     best_rank = std::max(best_rank, rank);

@@ -137,6 +137,31 @@ TEST_F(HandOverDecisions, a_topic_is_read_only_until_the_same_standby_takes_that
   EXPECT_FALSE(step.next);
 }
 
+TEST_F(HandOverDecisions, a_tenants_mirror_that_names_the_standby_gets_only_what_a_tenant_hands_over) {
+  const auto define = [&](const std::string& name, const std::string& owner, bool is_of_tenant, bool is_paused) {
+    Mirror mirror = *find_mirror(*context_.image(), "m");
+    mirror.name = name;
+    mirror.source_cluster = "standby";
+    mirror.owner = owner;
+    mirror.is_paused = is_paused;
+    if (is_of_tenant) mirror.properties[std::string(protocol::mirror_property::kTenantPrefixes)] = "t";
+    record(metadata::MirrorRecord{name, std::make_shared<const Mirror>(mirror)});
+  };
+  told_.message = static_cast<int8_t>(Message::accept_writes);
+  request_.hand_overs = {told_};
+  const auto chosen = [&] {
+    Response response;
+    return run(take_hand_over(context_, request_, "", response)).value();
+  };
+  define("a", "shop/a", true, false);
+  define("back", "", false, false);
+  EXPECT_EQ(chosen(), "back");
+  request_.properties = {{std::string(protocol::mirror_property::kTenantPrefixes), "t"}};
+  EXPECT_EQ(chosen(), "a");
+  define("a", "", true, true);
+  EXPECT_EQ(chosen(), "back");
+}
+
 TEST_F(HandOverDecisions, a_delayed_message_is_refused_unless_it_is_follow) {
   put({.id = id_, .name = "t", .mirror = "back", .stage = Stage::read_only, .told_at = Offset{21}});
   EXPECT_TRUE(refuses(Message::accept_writes, Errc::conflict));
