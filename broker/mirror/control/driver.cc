@@ -72,6 +72,7 @@ Task<Status> Driver::follow_source_once(Source& source, bool is_thorough) {
   if (is_thorough) told = co_await release_forgotten_topics(watch, source);
   const Status settled = co_await settle_with_source(watch, source);
   watch.note("telling the source of a switch", settled ? told : settled);
+  CO_TRY(source.check_rights());  // so that it notices the next pause, too
   const metadata::ImagePointer image = watch.context.image();
   const Mirror* const mirror = find_mirror(*image, watch.name);
   if (mirror != nullptr && !mirror->is_paused) {

@@ -340,7 +340,15 @@ Task<Status> follow_groups(Watch& watch, Source& source, const SourceView& view,
     if (topic == nullptr || reports == survey->topics.end() || reports->second.size() < topic->partitions.size())
       co_return Error{Errc::would_block, "a leader has not reported"};
   }
+  // A reading that has failed halfway is still committed, so the checks of its calls are not enough.
+  CO_TRY(source.check_rights());
+  const metadata::ImagePointer now = watch.context.image();
+  const Mirror* const mirror = find_mirror(*now, watch.name);
+  if (mirror == nullptr || (mirror->is_paused && final.empty())) co_return ok();
   remember(watch, reading);
+  std::erase_if(watch.groups, [&](const auto& each) {
+    return each.second.is_selected && !source.access().spec.has_group(each.first);
+  });
   CO_TRY(co_await commit_groups(watch, reading, deleted, *survey));
   co_return source.access().spec.groups.is_empty() ? ok() : reading.outcome;
 }

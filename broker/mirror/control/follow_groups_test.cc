@@ -68,6 +68,7 @@ class DeletedOffsets : public ControlTest {
     }
     const auto groups = metadata::decode_value<std::vector<GroupCopy>>(body.view()).value();
     for (const GroupCopy& group : groups) {
+      if (step == Step::commit) committed_ += group.group;
       for (const GroupCopy::Item& item : group.items) {
         if (step == Step::forget && !have_moved_) here_.erase({group.group, item.partition.value()});
       }
@@ -92,7 +93,58 @@ class DeletedOffsets : public ControlTest {
   PartitionReport report_;
   bool have_moved_ = false, fails_searches_ = false;
   int searches_ = 0;
+  std::string committed_;  // the names of the groups
 };
+
+// The mirror belongs to a tenant, whose source is slow or fails.
+class TenantOffsets : public DeletedOffsets {
+ protected:
+  void define(const std::string& prefixes, bool is_paused) {
+    Mirror mirror = *find_mirror(*context_.image(), "m");
+    mirror.properties[std::string(protocol::mirror_property::kTenantPrefixes)] = prefixes;
+    mirror.is_paused = is_paused;
+    record(metadata::MirrorRecord{"m", std::make_shared<const Mirror>(mirror)});
+  }
+  std::string commits() {
+    committed_.clear();
+    EXPECT_TRUE(run(watch_.prepare(source_)));
+    const SourceView view = run(source_.view(std::nullopt)).value();
+    outcome_ = run(follow_groups(watch_, source_, view, {}));
+    return committed_;
+  }
+
+  Status outcome_ = ok();
+};
+
+TEST_F(TenantOffsets, an_answer_that_arrives_after_the_loss_of_a_prefix_is_not_committed) {
+  define("t,g,h", false);
+  server_.serve<protocol::OffsetFetchRequest>([this](const auto& request) {
+    define("t", false);
+    return fetch(request);
+  });
+  EXPECT_EQ(commits(), "");
+  EXPECT_FALSE(outcome_);
+}
+
+TEST_F(TenantOffsets, a_mirror_that_was_paused_before_it_had_its_settings_commits_nothing) {
+  define("t,g,h", true);
+  EXPECT_EQ(commits(), "");
+}
+
+TEST_F(TenantOffsets, a_group_of_a_lost_prefix_is_forgotten_although_the_source_lists_no_groups) {
+  define("t,g,h", false);
+  EXPECT_EQ(commits(), "gh");
+  define("t,g", false);
+  server_.serve<protocol::ListGroupsRequest>([](const auto&) {
+    protocol::ListGroupsResponse response;
+    response.error_code = protocol::wire(protocol::ErrorCode::unknown_server_error);
+    return response;
+  });
+  for (auto& group : watch_.groups) {
+    for (auto& position : group.second.positions) position.second.copied.reset();
+  }
+  EXPECT_EQ(commits(), "g");
+}
 
 TEST_F(DeletedOffsets, a_topic_that_is_created_again_at_the_source_does_not_take_them_with_it) {
   follow(2);

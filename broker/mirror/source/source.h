@@ -62,6 +62,7 @@ class Source {
   // A tenant's source can hold a response back until the tenant has lost its rights. Until the next use(), call()
   // therefore fails once that mirror has been paused or changed.
   void follow_rights_of(const std::string& mirror);
+  Status check_rights();  // the same check, for a task that is about to write what it has read
   const SourceAccess& access() const { return *access_; }
   void set_brokers(std::map<BrokerId, io::Endpoint> brokers);  // view() does so, too
 
@@ -91,7 +92,6 @@ class Source {
 
  private:
   Task<Result<std::unique_ptr<kafka_client::AsyncConnection>>> open(io::Endpoint address);
-  Status check_rights();
 
   const Context& context_;
   AccessPointer access_;
