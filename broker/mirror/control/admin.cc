@@ -137,6 +137,9 @@ Task<Result<Response>> Admin::describe(const Request& request) {
   for (const std::shared_ptr<Watch>& watch : watches) {
     if (find_mirror(*image, watch->name) != nullptr) response.mirrors.push_back(status_of(*watch, *image, is_fresh));
   }
+  // Sources choose much of the text. The operator needs this response to pause a tenant, and a standby to copy ACLs.
+  constexpr size_t kStatusBytesMax = 32 << 20;
+  for (Response::MirrorStatus& status : response.mirrors) shorten(status, kStatusBytesMax / response.mirrors.size());
   co_return response;
 }
 

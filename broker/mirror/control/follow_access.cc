@@ -111,43 +111,6 @@ Task<Status> change(const Context& context, metadata::ChangeMirrors command) {
   return context.change(std::move(command), [](const metadata::ClusterImage&) { return true; });
 }
 
-Task<Status> follow_acls(Watch& watch, Source& source) {
-  // The list comes first. An ACL that is deleted and created again between the two calls is then among the ACLs.
-  CO_TRY_ASSIGN(const std::vector<Response::MirrorStatus> mirrors, co_await mirrors_at_source(watch, source));
-  CO_TRY_ASSIGN(const SourceAcls acls, co_await read_acls(source));
-  const metadata::ImagePointer image = watch.context.image();
-  const Mirror* const mirror = find_mirror(*image, watch.name);
-  if (mirror == nullptr) co_return Errc::conflict;
-  const Spec& spec = source.access().spec;
-  const AccessHere here = access_here(watch, spec, *image, *mirror);
-  AclChoice choice = choose_acls(spec, acls, here);
-  metadata::FollowAcls command{watch.name, std::move(choice.created), std::move(choice.kept), {}, !mirrors.empty()};
-  command.is_from_administrator = watch.is_source_administrator;
-  if (choice.problem.empty() && lacks_trust(watch, *image, here, command)) {
-    choice.problem =
-        "those that were set in both clusters do not follow the source, because its mirror has not reached this "
-        "cluster with the permission Alter";
-  }
-  for (const Response::MirrorStatus& back : mirrors) {
-    for (const Response::TopicStatus& topic : back.topics) {
-      if (topic.state != protocol::mirror_state::kSkipped) command.copied_by_source.insert(topic.name);
-    }
-    for (const auto& one : back.revoked_acls) {
-      Result<Acl> acl = Acl::from({one.resource_type, one.resource_name, one.pattern_type,
-                                   principal_of_acl(spec, one.principal, /*allows=*/true), one.host, one.operation,
-                                   static_cast<int8_t>(acl::Permission::allow)});
-      if (acl && acl->type != metadata::ResourceType::cluster) command.revoked.push_back(*std::move(acl));
-    }
-  }
-  Task<Status> changed = change(watch.context, {std::move(command)});
-  CO_TRY(co_await changed);
-  watch.narrowed_acls = std::move(choice.narrowed);
-  watch.closed_copies = std::move(choice.closed);
-  watch.lifted_denials = std::move(choice.lifted);
-  watch.note(kChoosingAcls, choice.problem.empty() ? ok() : Error{Errc::io, choice.problem});
-  co_return ok();
-}
-
 std::optional<metadata::QuotaEntity> entity_of(const Spec& spec,
                                                const protocol::DescribeClientQuotasResponse::EntryData& entry) {
   metadata::QuotaEntity entity;
@@ -193,6 +156,43 @@ Task<Status> follow_quotas(Watch& watch, Source& source) {
 }
 
 }  // namespace
+
+Task<Status> follow_acls(Watch& watch, Source& source) {
+  // The list comes first. An ACL that is deleted and created again between the two calls is then among the ACLs.
+  CO_TRY_ASSIGN(const std::vector<Response::MirrorStatus> mirrors, co_await mirrors_at_source(watch, source));
+  CO_TRY_ASSIGN(const SourceAcls acls, co_await read_acls(source));
+  const metadata::ImagePointer image = watch.context.image();
+  const Mirror* const mirror = find_mirror(*image, watch.name);
+  if (mirror == nullptr) co_return Errc::conflict;
+  const Spec& spec = source.access().spec;
+  const AccessHere here = access_here(watch, spec, *image, *mirror);
+  AclChoice choice = choose_acls(spec, acls, here);
+  metadata::FollowAcls command{watch.name, std::move(choice.created), std::move(choice.kept), {}, !mirrors.empty()};
+  command.is_from_administrator = watch.is_source_administrator;
+  if (choice.problem.empty() && lacks_trust(watch, *image, here, command)) {
+    choice.problem =
+        "those that were set in both clusters do not follow the source, because its mirror has not reached this "
+        "cluster with the permission Alter";
+  }
+  for (const Response::MirrorStatus& back : mirrors) {
+    for (const Response::TopicStatus& topic : back.topics) {
+      if (topic.state != protocol::mirror_state::kSkipped) command.copied_by_source.insert(topic.name);
+    }
+    for (const auto& one : back.revoked_acls) {
+      Result<Acl> acl = Acl::from({one.resource_type, one.resource_name, one.pattern_type,
+                                   principal_of_acl(spec, one.principal, /*allows=*/true), one.host, one.operation,
+                                   static_cast<int8_t>(acl::Permission::allow)});
+      if (acl && acl->type != metadata::ResourceType::cluster) command.revoked.push_back(*std::move(acl));
+    }
+  }
+  Task<Status> changed = change(watch.context, {std::move(command)});
+  CO_TRY(co_await changed);
+  watch.narrowed_acls = std::move(choice.narrowed);
+  watch.closed_copies = std::move(choice.closed);
+  watch.lifted_denials = std::move(choice.lifted);
+  watch.note(kChoosingAcls, choice.problem.empty() ? ok() : Error{Errc::io, choice.problem});
+  co_return ok();
+}
 
 Task<Status> follow_access(Watch& watch, Source& source) {
   const metadata::ImagePointer image = watch.context.image();

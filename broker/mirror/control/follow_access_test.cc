@@ -6,6 +6,7 @@
 #include <gmock/gmock.h>
 
 #include "broker/mirror/control/control_test_support.h"
+#include "broker/protocol/messages/describe_configs.h"
 
 namespace millrace::mirror {
 namespace {
@@ -60,6 +61,36 @@ TEST_F(FollowedAccess, quotas_count_as_an_administrators_only_once_the_source_ha
   watch_.is_source_administrator = true;
   round();
   EXPECT_EQ(trusts_, (std::vector<bool>{false, true}));
+}
+
+TEST_F(FollowedAccess, a_new_topic_is_copied_only_after_the_acls_that_the_source_had_by_then) {
+  copy_access({{.name = "*", .principal = "Group:dev", .host = "*"}});
+  show_at_source("secret", Uuid::from_random(5, 6));
+  server_.serve<protocol::DescribeConfigsRequest>([](const auto&) {
+    protocol::DescribeConfigsResponse response;
+    response.results.emplace_back().resource_name = "secret";
+    response.results.back().configs.emplace_back();
+    return response;
+  });
+  std::string changes;
+  Status of_acls = Error{Errc::io, "no quorum"};
+  context_.change_metadata = [&](const metadata::ChangeMirrors& command, const auto& done) {
+    const bool is_acls = std::holds_alternative<metadata::FollowAcls>(command.change);
+    changes += is_acls ? "ACLs " : "topic ";
+    done(is_acls ? of_acls : Status(Errc::conflict));
+  };
+  const auto follow = [&] {
+    changes.clear();
+    EXPECT_TRUE(run(watch_.prepare(source_)));
+    const SourceView view = run(source_.view(std::nullopt)).value();
+    EXPECT_TRUE(run(follow_topics(watch_, source_, view, false)));
+    return changes;
+  };
+  EXPECT_EQ(follow(), "ACLs ");
+  EXPECT_THAT(watch_.skipped["secret"], HasSubstr("no quorum"));
+  of_acls = ok();
+  EXPECT_EQ(follow(), "ACLs topic ");
+  EXPECT_EQ(follow(), "topic ");
 }
 
 }  // namespace

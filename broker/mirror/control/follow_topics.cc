@@ -54,10 +54,10 @@ Result<ConfigValues> config_of(Watch& watch, const Spec& spec,
   // promotion.
   if (result.configs.empty()) return Error{Errc::io, "the source does not tell its settings"};
   metadata::MirroredConfig config = metadata::mirrored_config(settings, defaults);
-  constexpr size_t kLeftOutMax = 20;
+  constexpr size_t kLeftOutMax = 20, kLeftOutBytesMax = 300;
   std::vector<std::string>& left_out = watch.left_out[result.resource_name] = {};
   for (size_t i = 0; i < std::min(config.left_out.size(), kLeftOutMax); ++i)
-    left_out.push_back(message_of({Errc::io, config.left_out[i]}));
+    left_out.push_back(message_of({Errc::io, config.left_out[i].substr(0, kLeftOutBytesMax)}));
   for (const auto& [name, value] : spec.topic_settings) config.values[name] = value;
   hold_tombstone_life(watch, result.resource_name, defaults, config.values);
   // A compacted topic can be tiered only with a policy of its own.
@@ -207,6 +207,29 @@ Task<Status> consider_mirrors_of_source(Watch& watch, Source& source, Plan& resu
   co_return ok();
 }
 
+// A permission that was copied earlier must not open a new copy before the source's denials for that topic are here.
+Task<Done> copy_denials_first(Watch& watch, Source& source, Plan& result) {
+  const metadata::ImagePointer image = watch.context.image();
+  const Mirror* const mirror = find_mirror(*image, watch.name);
+  std::set<std::pair<std::string, Uuid>> found;
+  for (const FollowTopic& command : result.commands) {
+    if (command.id.is_zero()) found.emplace(command.name, command.source_id);
+  }
+  Status copied = ok();
+  if (source.access().spec.copies_acls && mirror != nullptr &&
+      std::ranges::any_of(mirror->acls, &metadata::Acl::allows) &&
+      !std::ranges::includes(watch.topics_with_acls, found))
+    copied = co_await follow_acls(watch, source);
+  if (!copied) {
+    for (const auto& each : found)
+      result.skipped[each.first] = "it waits until the ACLs can be copied: " + message_of(copied.error());
+    std::erase_if(result.commands, [](const FollowTopic& one) { return one.id.is_zero(); });
+    found.clear();
+  }
+  watch.topics_with_acls = std::move(found);
+  co_return {};
+}
+
 Task<Status> run_commands(Watch& watch, Source& source, std::span<FollowTopic> commands, Plan& result) {
   CO_TRY_ASSIGN(const auto configs, co_await read_configs(watch, source, commands));
   const auto note = [&](const FollowTopic& command, const Status& outcome) {
@@ -240,6 +263,8 @@ Task<Status> follow_topics(Watch& watch, Source& source, const SourceView& view,
   Plan result = plan(watch, source.access().spec, *watch.context.image(), view, with_configs);
   CO_TRY(co_await watch.context.step_topics(std::move(result.forgotten)));
   CO_TRY(co_await consider_mirrors_of_source(watch, source, result));
+  co_await copy_denials_first(watch, source, result);
+  CO_TRY(source.check_rights());
   for (size_t at = 0; at < result.commands.size(); at += kTopicsAtOnce) {
     const std::span<FollowTopic> some =
         std::span(result.commands).subspan(at, std::min(kTopicsAtOnce, result.commands.size() - at));

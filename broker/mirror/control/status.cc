@@ -207,6 +207,38 @@ std::vector<std::string> deleted_copies(const metadata::ClusterImage& image, std
   return warnings;
 }
 
+void shorten(Response::MirrorStatus& status, size_t bytes) {
+  constexpr size_t kNumbersBytes = 80;  // of a topic or partition
+  bool is_cut = false;
+  const auto is_too_much = [&](size_t more) {
+    is_cut = is_cut || more > bytes;
+    if (!is_cut) bytes -= more;
+    return is_cut;
+  };
+  const auto cut = [&](std::vector<std::string>& texts) {
+    std::erase_if(texts, [&](const std::string& text) { return is_too_much(text.size() + 2); });
+  };
+  const bool is_of_tenant = std::ranges::any_of(
+      status.properties, [](const auto& one) { return one.name == protocol::mirror_property::kTenantPrefixes; });
+  std::erase_if(status.topics, [&](const TopicStatus& topic) {
+    return is_too_much(topic.name.size() + kNumbersBytes) && (is_of_tenant || topic.state == states::kSkipped);
+  });
+  for (TopicStatus& topic : status.topics) {
+    if (!topic.problem.empty() && is_too_much(topic.problem.size())) topic.problem = "(left out)";
+  }
+  for (TopicStatus& topic : status.topics) {
+    std::erase_if(topic.partitions, [&](const auto& one) { return is_too_much(one.problem.size() + kNumbersBytes); });
+    cut(topic.notes);
+    cut(topic.left_out);
+  }
+  for (Response::SourceApplication& application : status.applications) {
+    cut(application.topics);
+    cut(application.clients);
+  }
+  std::erase_if(status.applications, [&](const auto& one) { return is_too_much(one.name.size()); });
+  if (is_cut) status.notes.emplace_back("This status is too large, so some topics or details are left out.");
+}
+
 Lag lag_of(const Watch& watch, const PartitionId& id, const PartitionReport& report) {
   // The partition was added here while this cluster was the primary.
   if (const auto ends = watch.source_ends.find(id.first);
@@ -247,7 +279,7 @@ Response::MirrorStatus status_of(const Watch& watch, const metadata::ClusterImag
     if (entry->stage != Stage::receiving)
       status.topics.push_back(topic_status(watch, image, mirror, *entry, with_partitions));
   }
-  // The source chooses these names, and the statuses of all mirrors must fit into one response.
+  // The source chooses these names.
   constexpr size_t kSkippedMax = 1'000;
   if (watch.skipped.size() > kSkippedMax)
     status.problems.push_back(std::to_string(watch.skipped.size()) +

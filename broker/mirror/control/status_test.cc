@@ -33,5 +33,34 @@ TEST_F(StatusSize, the_topics_of_all_applications_are_bounded_and_each_applicati
   EXPECT_LE(bytes, (size_t{256} << 10) + kGroups * kNameBytes);
 }
 
+TEST_F(StatusSize, details_go_first_and_only_a_tenant_loses_topics) {
+  Response::MirrorStatus whole;
+  const std::string text(1000, 'x');
+  for (int i = 0; i < 100; ++i) {
+    Response::TopicStatus& topic = whole.topics.emplace_back();
+    topic.name = std::string(200, 't');
+    topic.problem = text;
+    topic.notes = topic.left_out = {text, text};
+    topic.partitions.emplace_back().problem = text;
+    whole.applications.push_back({"group", text, {text}, {text}});
+  }
+  const auto shortened = [&](size_t bytes, size_t topics, size_t bytes_max) {
+    Response response;
+    response.mirrors = {whole};
+    shorten(response.mirrors.front(), bytes);
+    protocol::Writer writer;
+    protocol::begin_response(writer, protocol::ApiKey::manage_mirrors, 0, 1);
+    response.encode(writer, 0);
+    EXPECT_LE(protocol::finish_frame(writer).size(), bytes_max);
+    EXPECT_EQ(response.mirrors.front().topics.size(), topics);
+    return !response.mirrors.front().notes.empty();
+  };
+  EXPECT_FALSE(shortened(1'000'000, 100, 1'000'000));
+  EXPECT_TRUE(shortened(200'000, 100, 200'000));
+  EXPECT_TRUE(shortened(2'800, 100, 30'000));
+  whole.properties = {{std::string(protocol::mirror_property::kTenantPrefixes), "t"}};
+  EXPECT_TRUE(shortened(2'800, 10, 3'200));
+}
+
 }  // namespace
 }  // namespace millrace::mirror

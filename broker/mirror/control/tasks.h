@@ -39,6 +39,7 @@ inline constexpr const char* kKeysUnchecked =
 
 // follow_access.cc: ACLs and quotas. It fails if a revocation may be missing, and notes other faults in the watch.
 Task<Status> follow_access(Watch& watch, Source& source);
+Task<Status> follow_acls(Watch& watch, Source& source);  // even if the mirror has no copies
 
 // follow_schemas.cc: imports schemas whenever the mirror asks for it. The task does not end.
 Task<Done> follow_schemas(Watch& watch);
@@ -90,6 +91,9 @@ Task<Result<Response>> verify(Watch& watch, Request request);
 
 // status.cc: from what the watch has.
 Response::MirrorStatus status_of(const Watch& watch, const metadata::ClusterImage& image, bool with_partitions);
+// Leaves out details until about `bytes` remain, and says so. Only the topics of an administrator's mirror all stay,
+// because a paired cluster relies on their states.
+void shorten(Response::MirrorStatus& status, size_t bytes);
 // Returns a warning for each selected topic whose copy was deleted here.
 std::vector<std::string> deleted_copies(const metadata::ClusterImage& image, std::string_view mirror,
                                         const Selection& topics);

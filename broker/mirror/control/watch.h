@@ -92,6 +92,7 @@ struct Watch {
   std::set<std::string, std::less<>> narrowed_acls;          // see AclChoice::narrowed
   std::set<std::string, std::less<>> closed_copies;          // see AclChoice::closed
   std::vector<metadata::Acl> lifted_denials;  // see AclChoice::lifted; from the last time that ACLs were copied
+  std::set<std::pair<std::string, Uuid>> topics_with_acls;  // not created yet, but older than the last copy of ACLs
   std::map<Uuid, std::vector<Offset>> source_ends;
   std::map<ProducerId, std::string> transactional_ids;
 
