@@ -121,6 +121,10 @@ TEST_F(AccessTest, long_acls_stop_while_all_still_fit_into_one_response) {
   EXPECT_FALSE(change(CreateAcls{.acls = {reading("more").fields()}}).items.at(0));
   command.acls.push_back(reading("more").fields());
   EXPECT_FALSE(change(command).items.at(0));
+  EXPECT_TRUE(has_acl(cluster.image(), long_acl(0)));
+  command.acls = {long_acl(kFitting + 1).fields(), reading("more").fields()};
+  EXPECT_FALSE(change(command).items.at(0));
+  EXPECT_FALSE(has_acl(cluster.image(), long_acl(0))) << "a refused change still revokes";
   command.acls = {reading("more").fields(), reading("others").fields()};
   EXPECT_TRUE(change(command).items.at(0));
 }

@@ -112,6 +112,17 @@ Status add_owned_acls(const ClusterImage& image, const User& before, const User&
   return ok();
 }
 
+// Limits that other teams have used up must not keep a permission alive.
+std::vector<machine::Record> revocations(const ClusterImage& image, const User& before, const User& after,
+                                         const AdministratorRule& rule) {
+  User rest = before;
+  std::erase_if(rest.owned.acls, [&](const Acl& acl) {
+    return !has_acl(image, acl) || (acl.allows && !after.owned.acls.contains(acl));
+  });
+  std::vector<machine::Record> records;
+  return add_owned_acls(image, before, rest, rule, records) ? records : std::vector<machine::Record>();
+}
+
 Status add_owned_quotas(const ClusterImage& image, const User& before, const PutUser& command,
                         std::vector<machine::Record>& records) {
   const QuotaEntity entity{.user = command.name};
@@ -170,8 +181,10 @@ Status put_user(const ClusterImage& image, const PutUser& command, Timestamp now
   }
   if (before.is_empty() && user_count(image) >= kUsersMax) return too_many_users();
   TRY_ASSIGN(const User after, wanted_user(image, before, command, now));
-  TRY(add_owned_acls(image, before, after, command.rule, decision.records));
-  TRY(add_owned_quotas(image, before, command, decision.records));
+  Status changed = add_owned_acls(image, before, after, command.rule, decision.records);
+  if (changed) changed = add_owned_quotas(image, before, command, decision.records);
+  if (!changed) decision.records = revocations(image, before, after, command.rule);
+  TRY(changed);
   if (after != before) add(decision.records, UserRecord{command.name, after});
   if (command.intent == PutUser::Intent::remove) end_tokens_of(image, {command.name}, decision.records);
   return ok();
@@ -216,7 +229,6 @@ Decision<AccessReply> decide_access(const ClusterImage& image, const AlterScram&
 Decision<AccessReply> decide_access(const ClusterImage& image, const PutUser& command, Timestamp now) {
   Decision<AccessReply> decision;
   Status outcome = put_user(image, command, now, decision);
-  if (!outcome) decision.records.clear();
   decision.reply.items.push_back(std::move(outcome));
   return decision;
 }
