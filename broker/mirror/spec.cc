@@ -142,6 +142,8 @@ Result<Spec> Spec::parse(const ConfigValues& properties) {
 }
 
 bool Spec::may_see(std::string_view name) const {
+  // The time of one match grows with the name.
+  if (tenant_prefixes && name.size() > acl::kAclTextBytesMax) return false;
   if (tenant_prefixes && name == metadata::kSchemasTopic) return false;      // It has the schemas of all tenants.
   while (const auto original = acl::topic_of_saved(name)) name = *original;  // Its owner has the saved records.
   return !tenant_prefixes || std::any_of(tenant_prefixes->begin(), tenant_prefixes->end(),

@@ -33,6 +33,12 @@ TEST(Spec, a_pattern_can_be_a_list_of_mirror_maker) {
   EXPECT_FALSE(spec_with({{"topics.pattern", "a),(b"}}));
 }
 
+TEST(Spec, a_tenant_selects_no_group_with_a_very_long_name) {
+  const Result<Spec> spec = spec_with({{"tenant.prefixes", "a"}, {"groups.pattern", ".*"}});
+  EXPECT_TRUE(spec->has_group(std::string(1024, 'a')));
+  EXPECT_FALSE(spec->has_group(std::string(1025, 'a')));
+}
+
 TEST(Spec, a_tenant_brings_no_schemas) {
   const Result<Spec> spec = spec_with({{"tenant.prefixes", "_"}, {"topics.names", "_schemas"}});
   EXPECT_TRUE(spec->has_topic("_own"));

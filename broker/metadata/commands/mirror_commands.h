@@ -68,6 +68,7 @@ struct FollowAcls {
   std::set<std::string> copied_by_source{};  // the topics of that mirror, including promoted and deleted ones
   // The source has Alter on this cluster. No other source may change the ACLs that this cluster has set itself.
   bool is_from_administrator = false;
+  bool expects_copies = false;  // The mirror is about to create some, so it counts as having them.
 };
 
 // The same for quotas. One that was set or deleted here stays as it is.

@@ -54,7 +54,8 @@ Status add_change(Records& records, const ControllerState& state, const FollowAc
   const ClusterImage& image = state.image();
   const Mirror* const mirror = find_mirror(image, command.mirror);
   if (mirror == nullptr) return Errc::conflict;
-  const Following following = following_of(image, *mirror);
+  Following following = following_of(image, *mirror);
+  if (command.expects_copies && !mirror->is_finished) following.has_copies = true;
   const auto exists = [&](const Acl& acl) { return image.acls && image.acls->all.find(acl) != nullptr; };
   std::set<Acl> at_source(command.created.begin(), command.created.end());
   at_source.insert(command.kept.begin(), command.kept.end());

@@ -100,7 +100,12 @@ class Chooser {
       if (acl.type == ResourceType::topic && is_selected(acl)) principals_.insert(acl.principal);
       if (!acl.allows) denials_.insert(normalized(acl));
     }
-    for (const Acl& acl : here.own) granted_.insert(normalized(acl));
+    for (const Acl& acl : here.own) {
+      if (!here.trashed.empty()) granted_.insert(normalized(acl));
+      if (acl.allows && acl.type == ResourceType::topic) own_permissions_.add(acl);
+    }
+    all_copies_.insert(here.coming.begin(), here.coming.end());
+    unexposed_ = all_copies_;
   }
 
   AclChoice run() {
@@ -119,10 +124,14 @@ class Chooser {
     find_closed_copies();
     parts_left_ = here_.room;
     for (const Acl& acl : source_.valid) {
-      if (!acl.allows && (here_.copied.contains(acl) || is_selected(acl) || permissions_.has(acl))) take_denial(acl);
+      if (!acl.allows && (here_.copied.contains(acl) || is_selected(acl) || permissions_.has(acl) ||
+                          (acl.type == ResourceType::topic && covers_one(acl, here_.coming))))
+        take_denial(acl);
     }
     parts_left_ = here_.room;
-    for (const Acl& acl : wide_denials_) narrow(acl, here_.copies, /*is_created=*/true);
+    for (const Acl& acl : wide_denials_) {
+      if (!narrow(acl, all_copies_, /*is_created=*/true)) note_exposed(acl);
+    }
     keep_copied_parts();
     for (const Acl& acl : here_.copied) {
       const bool is_denial = !acl.allows && acl.type == ResourceType::topic && !here_.deleted.contains(acl);
@@ -254,9 +263,18 @@ class Chooser {
     unfinished_.clear();
   }
 
+  // The mirror cannot remove a permission that was set here, as it does with those that it has copied.
+  void note_exposed(const Acl& denial) {
+    if (here_.own.contains(denial) || !covers_one(denial, unexposed_) || !own_permissions_.has(denial)) return;
+    for (auto at = unexposed_.lower_bound(stem_of(denial)); at != unexposed_.end() && covers(denial, *at);) {
+      choice_.exposed.insert(*at);
+      at = unexposed_.erase(at);
+    }
+  }
+
   void note_lack_of_room() {
-    choice_.problem =
-        "some are left out, because there is room for only " + std::to_string(here_.room) + " ACLs with 2 MiB of names";
+    choice_.problem = "some are left out, because there is room for only " + std::to_string(here_.room) +
+                      " ACLs with 2 MiB of names; revoke permissions in both clusters until that is corrected";
   }
 
   // What has been copied keeps its place, so that one team's new ACLs do not displace those of another.
@@ -282,6 +300,7 @@ class Chooser {
       bytes -= metadata::text_bytes(acl);
       if (need != Need::none) note_lack_of_room();
       if (!acl.allows && need <= Need::limiting_denial) missing_denials_.add(acl);
+      if (!acl.allows && need != Need::none) note_exposed(acl);
     }
     for (auto& [need, acl, is_created] : all) {
       if (acl.allows && missing_denials_.has(acl)) continue;
@@ -298,6 +317,9 @@ class Chooser {
   std::map<Acl, bool> chosen_;  // whether it may be created
   Overlaps permissions_;        // those that will exist
   Overlaps permissions_on_trash_;
+  Overlaps own_permissions_;         // on topics
+  Names all_copies_ = here_.copies;  // also the coming ones
+  Names unexposed_;
   std::set<Acl> granted_;          // those and this cluster's own ACLs, normalized
   std::vector<Acl> withheld_;      // new permissions that cover the trash
   Overlaps missing_denials_;       // that limit a permission, and have no room

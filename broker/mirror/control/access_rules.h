@@ -17,9 +17,9 @@
 //   the copies and to the ALLOWs that it limits.
 // - A copied DENY stays while it covers a promoted topic, or limits a copied ALLOW on the trash. If the source also
 //   copies this cluster, it stays while it covers any own topic.
-// - No fault of one ACL, and no limit, keeps a revocation from being copied. New ACLs never displace copied ones.
-// The controller adds two rules (metadata::FollowAcls). A copied ALLOW that was deleted here is not created again. Only
-// a source that is an administrator of this cluster can remove the ACLs that were set here.
+// - No fault of one ACL, and no limit, keeps the revocation of a copied ALLOW from being copied. New ACLs never
+// displace copied ones. The controller adds two rules (metadata::FollowAcls). A copied ALLOW that was deleted here is
+// not created again. Only a source that is an administrator of this cluster can remove the ACLs that were set here.
 namespace millrace::mirror {
 
 using Names = std::set<std::string, std::less<>>;
@@ -39,7 +39,8 @@ struct AccessHere {
   std::set<metadata::Acl> deleted{};  // those of `copied` that do not exist
   bool is_copied_by_source = false;   // the source is also the standby of some topics
   size_t room = metadata::kMirroredAccessMax;
-  std::set<metadata::Acl> own{};  // that were set here; needed only if there is trash
+  std::set<metadata::Acl> own{};  // that were set here
+  Names coming{};                 // the topics that are about to become copies; they get only denials
 };
 
 struct AclChoice {
@@ -48,6 +49,7 @@ struct AclChoice {
   Names narrowed{};       // the copies that have got ACLs of their own in place of a pattern
   std::string problem{};  // why some are left out
   Names closed{};         // the copies that lack a permission, because the trash has a topic with their name
+  Names exposed{};        // present and coming copies that a permission set here opens, because a denial has no room
   std::vector<metadata::Acl> lifted{};  // the denials in `kept` that the source no longer has
 };
 

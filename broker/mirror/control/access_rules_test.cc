@@ -40,6 +40,25 @@ TEST_F(AccessRules, a_pattern_comes_with_the_denials_that_limit_it) {
               UnorderedElementsAre(allow("ann", "*"), deny("ann", "pay>"), deny("*", "hr")));
 }
 
+TEST_F(AccessRules, a_coming_copy_gets_its_part_of_a_wide_denial) {
+  here_.own_topics = {"private"};
+  here_.coming = {"shop2"};
+  EXPECT_THAT(choose({{deny("bob", "*")}}).created,
+              UnorderedElementsAre(deny("bob", "orders"), deny("bob", "shop"), deny("bob", "shop2")));
+}
+
+TEST_F(AccessRules, a_denial_without_room_names_the_copies_that_an_own_permission_leaves_open) {
+  here_.coming = {"shop2"};
+  here_.copied = {allow("ann", "orders")};
+  here_.room = 1;
+  const SourceAcls source{{allow("ann", "orders"), deny("bob", "sh>")}};
+  EXPECT_THAT(choose(source).exposed, IsEmpty());
+  here_.own = {allow("Group:dev", "s>")};
+  EXPECT_THAT(choose(source).exposed, UnorderedElementsAre("shop", "shop2"));
+  here_.own.insert(deny("bob", "sh>"));
+  EXPECT_THAT(choose(source).exposed, IsEmpty());
+}
+
 TEST_F(AccessRules, a_pattern_that_covers_a_topic_of_this_cluster_is_narrowed_to_the_copies) {
   here_.own_topics = {"private"};
   const AclChoice choice = choose({{allow("ann", "*"), allow("bob", "sh>")}});

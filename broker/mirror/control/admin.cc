@@ -54,8 +54,8 @@ Task<Status> warn_of_empty_selection(const Context& context, AccessPointer acces
   Source source(context);
   source.use(access);
   CO_TRY_ASSIGN(const SourceView view, co_await source.view(std::nullopt));
-  if (std::ranges::none_of(view.topics, [&](const auto& each) { return access->spec.has_topic(each.first); }))
-    response.warnings.emplace_back(kNoTopicSelected);
+  const std::set<std::string_view> selected = co_await selected_topics(context, access->spec, view);
+  if (selected.empty()) response.warnings.emplace_back(kNoTopicSelected);
   co_return ok();
 }
 

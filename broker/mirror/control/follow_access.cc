@@ -94,13 +94,16 @@ AccessHere access_here(const Watch& watch, const Spec& spec, const metadata::Clu
   for (const Acl& acl : mirror.acls) {
     if (!image.acls || image.acls->all.find(acl) == nullptr) here.deleted.insert(acl);
   }
+  for (const auto& each : watch.coming_copies) {
+    if (image.find_topic(each.first) == nullptr) here.coming.insert(each.first);
+  }
   here.is_copied_by_source = watch.is_copied_by_source;
   size_t others = 0;
   if (image.acls) {
     for (const auto& each : image.acls->all) {
       if (here.copied.contains(each.first)) continue;
       ++others;
-      if (!here.trashed.empty()) here.own.insert(each.first);
+      here.own.insert(each.first);
     }
   }
   here.room = std::min(here.room, metadata::kAclsMax - std::min(others, metadata::kAclsMax));
@@ -169,6 +172,7 @@ Task<Status> follow_acls(Watch& watch, Source& source) {
   AclChoice choice = choose_acls(spec, acls, here);
   metadata::FollowAcls command{watch.name, std::move(choice.created), std::move(choice.kept), {}, !mirrors.empty()};
   command.is_from_administrator = watch.is_source_administrator;
+  command.expects_copies = !here.coming.empty();
   if (choice.problem.empty() && lacks_trust(watch, *image, here, command)) {
     choice.problem =
         "those that were set in both clusters do not follow the source, because its mirror has not reached this "
@@ -189,6 +193,7 @@ Task<Status> follow_acls(Watch& watch, Source& source) {
   CO_TRY(co_await changed);
   watch.narrowed_acls = std::move(choice.narrowed);
   watch.closed_copies = std::move(choice.closed);
+  watch.exposed_copies = std::move(choice.exposed);
   watch.lifted_denials = std::move(choice.lifted);
   watch.note(kChoosingAcls, choice.problem.empty() ? ok() : Error{Errc::io, choice.problem});
   co_return ok();
@@ -200,13 +205,15 @@ Task<Status> follow_access(Watch& watch, Source& source) {
     return (entry->role() == metadata::MirrorRole::copy || entry->is_followed) &&
            image->find_topic(entry->id) != nullptr;
   };
-  const bool is_needed = watch.is_copied_by_source || std::ranges::any_of(topics_of(*image, watch.name), has_partner);
+  const bool is_needed = watch.is_copied_by_source || !watch.coming_copies.empty() ||
+                         std::ranges::any_of(topics_of(*image, watch.name), has_partner);
   Status quotas = ok();
   if (is_needed && source.access().spec.copies_quotas) quotas = co_await follow_quotas(watch, source);
   watch.note(kCopyingQuotas, quotas);
   if (is_needed && source.access().spec.copies_acls) co_return co_await follow_acls(watch, source);
   watch.narrowed_acls.clear();
   watch.closed_copies.clear();
+  watch.exposed_copies.clear();
   watch.note(kChoosingAcls, ok());
   co_return ok();
 }

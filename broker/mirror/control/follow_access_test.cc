@@ -76,6 +76,7 @@ TEST_F(FollowedAccess, a_new_topic_is_copied_only_after_the_acls_that_the_source
   Status of_acls = Error{Errc::io, "no quorum"};
   context_.change_metadata = [&](const metadata::ChangeMirrors& command, const auto& done) {
     const bool is_acls = std::holds_alternative<metadata::FollowAcls>(command.change);
+    EXPECT_TRUE(!is_acls || std::get<metadata::FollowAcls>(command.change).expects_copies);
     changes += is_acls ? "ACLs " : "topic ";
     done(is_acls ? of_acls : Status(Errc::conflict));
   };
@@ -91,6 +92,28 @@ TEST_F(FollowedAccess, a_new_topic_is_copied_only_after_the_acls_that_the_source
   of_acls = ok();
   EXPECT_EQ(follow(), "ACLs topic ");
   EXPECT_EQ(follow(), "topic ");
+}
+
+using SelectedNames = ControlTest;
+
+// Each reading takes 3 ms, like a costly match.
+class SlowClock : public Clock {
+ public:
+  TimePoint now() const override { return now_ += std::chrono::milliseconds(3); }
+  Timestamp wall_ms() const override { return 0; }
+
+ private:
+  mutable TimePoint now_{};
+};
+
+TEST_F(SelectedNames, a_tenants_costly_pattern_leaves_the_loop_to_others) {
+  SlowClock clock;
+  context_.clock = &clock;
+  const Spec spec =
+      Spec::parse({{"bootstrap.servers", "old:9092"}, {"topics.pattern", "a."}, {"tenant.prefixes", "a"}}).value();
+  auto selecting = select_names(context_, {"a1", "a22", "b1", "a2"}, spec, &Spec::has_topic);
+  EXPECT_FALSE(selecting.await_ready());
+  EXPECT_THAT(run(std::move(selecting)), ElementsAre("a1", "a2"));
 }
 
 }  // namespace

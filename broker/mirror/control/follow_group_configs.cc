@@ -31,8 +31,10 @@ Task<std::vector<std::string>> configured_groups(const Watch& watch, Source& sou
   for (const auto& each : watch.groups) {
     if (!is_listed && each.second.is_share) names.insert(each.first);
   }
-  std::erase_if(names, [&](const std::string& name) { return !source.access().spec.has_group(name); });
-  std::vector<std::string> result(names.begin(), names.end());
+  std::vector<std::string_view> all(names.begin(), names.end());
+  const std::set<std::string_view> selected =
+      co_await select_names(watch.context, std::move(all), source.access().spec, &Spec::has_group);
+  std::vector<std::string> result(selected.begin(), selected.end());
   result.resize(std::min(result.size(), metadata::kConfiguredGroupsMax));
   co_return result;
 }

@@ -236,9 +236,14 @@ Task<std::vector<GroupHere>> look_for_deleted_groups(Watch& watch, const Spec& s
       watch.vanished_offsets.emplace(one.group, PartitionId{one.topic, each.first});
   }
   std::erase_if(*here, [&](const GroupHere& one) {
-    return !spec.has_group(one.group) ||
-           std::ranges::none_of(one.positions, [](const auto& each) { return each.second.is_copied; });
+    return std::ranges::none_of(one.positions, [](const auto& each) { return each.second.is_copied; });
   });
+  std::set<std::string, std::less<>> groups;
+  for (const GroupHere& one : *here) groups.insert(one.group);
+  std::vector<std::string_view> names(groups.begin(), groups.end());
+  const std::set<std::string_view> selected =
+      co_await select_names(watch.context, std::move(names), spec, &Spec::has_group);
+  std::erase_if(*here, [&](const GroupHere& one) { return !selected.contains(one.group); });
   co_return *std::move(here);
 }
 
@@ -346,9 +351,7 @@ Task<Status> follow_groups(Watch& watch, Source& source, const SourceView& view,
   const Mirror* const mirror = find_mirror(*now, watch.name);
   if (mirror == nullptr || (mirror->is_paused && final.empty())) co_return ok();
   remember(watch, reading);
-  std::erase_if(watch.groups, [&](const auto& each) {
-    return each.second.is_selected && !source.access().spec.has_group(each.first);
-  });
+  std::erase_if(watch.groups, [&](const auto& each) { return !source.access().spec.may_see(each.first); });
   CO_TRY(co_await commit_groups(watch, reading, deleted, *survey));
   co_return source.access().spec.groups.is_empty() ? ok() : reading.outcome;
 }

@@ -132,7 +132,7 @@ FollowTopic command_for(const Watch& watch, const Spec& spec, const std::string&
 }
 
 Plan plan(const Watch& watch, const Spec& spec, const metadata::ClusterImage& image, const SourceView& view,
-          bool with_configs) {
+          const std::set<std::string_view>& selected, bool with_configs) {
   Plan result;
   std::set<std::string_view> known;
   for (const MirroredTopic* const entry : topics_of(image, watch.name)) {
@@ -158,12 +158,13 @@ Plan plan(const Watch& watch, const Spec& spec, const metadata::ClusterImage& im
   result.is_finished = mirror->is_finished;
   for (const std::string& name : spec.topics.names) {
     if (result.is_finished || known.contains(name) || image.find_topic(name) != nullptr) continue;
-    if (!spec.has_topic(name)) result.skipped[name] = "the mirror may not copy it";
+    if (!spec.may_see(name) || (view.topics.contains(name) && !selected.contains(name)))
+      result.skipped[name] = "the mirror may not copy it";
     if (!view.topics.contains(name))
       result.skipped.try_emplace(name, "the source has no such topic, or does not let the mirror describe it");
   }
   for (const auto& [name, topic] : view.topics) {
-    if (known.contains(name) || topic.error != protocol::ErrorCode::none || !spec.has_topic(name)) continue;
+    if (known.contains(name) || topic.error != protocol::ErrorCode::none || !selected.contains(name)) continue;
     const metadata::TopicImage* const here = image.find_topic(name);
     if (here == nullptr) result.commands.push_back(command_for(watch, spec, name, topic));
     if (here == nullptr || result.is_finished) continue;
@@ -207,26 +208,30 @@ Task<Status> consider_mirrors_of_source(Watch& watch, Source& source, Plan& resu
   co_return ok();
 }
 
-// A permission that was copied earlier must not open a new copy before the source's denials for that topic are here.
+// A permission that this cluster already has must not open a new copy before the source's denials for it are here.
 Task<Done> copy_denials_first(Watch& watch, Source& source, Plan& result) {
+  std::set<std::pair<std::string, Uuid>> coming;
+  for (const FollowTopic& command : result.commands) {
+    if (command.id.is_zero() && source.access().spec.copies_acls) coming.emplace(command.name, command.source_id);
+  }
+  // A promotion calls this beside the driver, so a pass that has only begun does not count.
+  const bool are_known = std::ranges::includes(watch.guarded_copies, coming);
+  watch.coming_copies = coming;
+  Status copied = ok();
+  if (!are_known) copied = co_await follow_acls(watch, source);
   const metadata::ImagePointer image = watch.context.image();
   const Mirror* const mirror = find_mirror(*image, watch.name);
-  std::set<std::pair<std::string, Uuid>> found;
-  for (const FollowTopic& command : result.commands) {
-    if (command.id.is_zero()) found.emplace(command.name, command.source_id);
-  }
-  Status copied = ok();
-  if (source.access().spec.copies_acls && mirror != nullptr &&
-      std::ranges::any_of(mirror->acls, &metadata::Acl::allows) &&
-      !std::ranges::includes(watch.topics_with_acls, found))
-    copied = co_await follow_acls(watch, source);
-  if (!copied) {
-    for (const auto& each : found)
-      result.skipped[each.first] = "it waits until the ACLs can be copied: " + message_of(copied.error());
-    std::erase_if(result.commands, [](const FollowTopic& one) { return one.id.is_zero(); });
-    found.clear();
-  }
-  watch.topics_with_acls = std::move(found);
+  // A source that has never shown its ACLs is reported, but does not hold up the records.
+  if (mirror == nullptr || mirror->acls.empty()) copied = ok();
+  watch.guarded_copies.clear();
+  if (copied) watch.guarded_copies = std::move(coming);
+  std::erase_if(result.commands, [&](const FollowTopic& one) {
+    if (!one.id.is_zero() || !source.access().spec.copies_acls || (copied && !watch.exposed_copies.contains(one.name)))
+      return false;
+    result.skipped[one.name] = copied ? "the mirror has no room for one of its deny rules; create that here"
+                                      : "it waits until the ACLs can be copied: " + message_of(copied.error());
+    return true;
+  });
   co_return {};
 }
 
@@ -260,7 +265,9 @@ Task<Status> run_commands(Watch& watch, Source& source, std::span<FollowTopic> c
 }  // namespace
 
 Task<Status> follow_topics(Watch& watch, Source& source, const SourceView& view, bool with_configs) {
-  Plan result = plan(watch, source.access().spec, *watch.context.image(), view, with_configs);
+  const std::set<std::string_view> selected = co_await selected_topics(watch.context, source.access().spec, view);
+  CO_TRY(source.check_rights());
+  Plan result = plan(watch, source.access().spec, *watch.context.image(), view, selected, with_configs);
   CO_TRY(co_await watch.context.step_topics(std::move(result.forgotten)));
   CO_TRY(co_await consider_mirrors_of_source(watch, source, result));
   co_await copy_denials_first(watch, source, result);

@@ -132,9 +132,13 @@ Task<Status> Promotion::set_message(Message from, Message to) {
   co_return co_await context_.step_topics(std::move(steps));
 }
 
-// A promoted topic gets no new permission, so a later purge would not help.
+// A promoted topic gets no new ACLs, so a later purge would not help.
 void Promotion::name_closed_copies() {
   for (const MirroredTopic* const entry : topics_) {
+    if (watch_.exposed_copies.contains(entry->name)) {
+      obstacle("Topic " + entry->name +
+               " would lack a deny rule of the source, because the mirror has no room for it. Create that rule here.");
+    }
     if (!watch_.closed_copies.contains(entry->name)) continue;
     obstacle("Applications would lose their access to topic " + entry->name +
              ", because its ACLs would also open a deleted topic with that name. Remove that with `millrace topic "

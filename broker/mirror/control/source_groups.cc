@@ -113,15 +113,18 @@ Task<Status> read_offsets(Source& source, BrokerId broker, const Asked& asked, G
   co_return co_await read_share_offsets(source, broker, asked.shares, reading);
 }
 
-Task<Status> read_groups_of(Source& source, BrokerId broker, GroupReading& reading) {
+Task<Status> read_groups_of(const Context& context, Source& source, BrokerId broker, GroupReading& reading) {
   const Spec& spec = source.access().spec;
   const protocol::ListGroupsRequest listing;
   CO_TRY_ASSIGN(const protocol::ListGroupsResponse listed, co_await source.call(broker, listing));
   CO_TRY(check_code(listed.error_code, "listing the groups"));
+  std::vector<std::string_view> names;
+  for (const auto& group : listed.groups) names.emplace_back(group.group_id);
+  const std::set<std::string_view> selected = co_await select_names(context, std::move(names), spec, &Spec::has_group);
   Asked asked;
   for (const auto& group : listed.groups) {
     const bool has_members = !group.group_state.empty() && group.group_state != "Empty" && group.group_state != "Dead";
-    const bool is_selected = spec.has_group(group.group_id), is_share = group.protocol_type == "share";
+    const bool is_selected = selected.contains(group.group_id), is_share = group.protocol_type == "share";
     if (group.protocol_type == "connect" || !(is_selected || (has_members && spec.may_see(group.group_id)))) continue;
     if (reading.groups.size() == kGroupsMax) co_return Error{Errc::io, "the source has more than 100,000 groups"};
     reading.groups[group.group_id] = {.is_share = is_share, .has_members = has_members, .is_selected = is_selected};
@@ -159,7 +162,7 @@ Task<Done> read_groups(const Watch& watch, Source& source, const SourceView& vie
                        const std::map<std::string, bool>& expected, GroupReading& reading) {
   source.set_brokers(view.brokers);
   for (const auto& broker : view.brokers) {
-    const Status read = co_await read_groups_of(source, broker.first, reading);
+    const Status read = co_await read_groups_of(watch.context, source, broker.first, reading);
     if (!read) reading.outcome = read;
   }
   if (reading.outcome) reading.outcome = co_await check_coordinators(watch, source, view, reading);

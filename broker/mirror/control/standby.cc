@@ -67,16 +67,19 @@ const Mirror* find_mirror_back(const metadata::ClusterImage& image, const Reques
     const Mirror& mirror = *each.second;
     const Result<Spec> spec = Spec::parse(mirror.properties);
     if (mirror.source_cluster != request.cluster_id || !spec) continue;
-    bool had_one = false, selects_all = true, sees_all = true;
+    bool had_one = false, sees_all = true;
     for (const Request::TopicHandOver& one : request.hand_overs) {
       const metadata::TopicImage* const topic = image.find_topic(one.topic_id);
       const MirroredTopic* const entry = find_mirrored(image, one.topic_id);
       had_one = had_one || (entry != nullptr && entry->mirror == mirror.name);
-      selects_all = selects_all && (topic == nullptr || spec->has_topic(topic->name));
       sees_all = sees_all && (topic == nullptr || spec->may_see(topic->name));
     }
     const bool is_released = mirror.is_paused && mirror.owner.empty();
     if (spec->tenant_prefixes && (is_released || (!is_from_tenant && !had_one))) continue;
+    const bool selects_all = std::ranges::all_of(request.hand_overs, [&](const Request::TopicHandOver& one) {
+      const metadata::TopicImage* const topic = image.find_topic(one.topic_id);
+      return topic == nullptr || spec->has_topic(topic->name);
+    });
     const int rank = sees_all ? 4 * int{had_one} + 2 * int{selects_all} + int{mirror.name == request.name} : 0;
     if (rank > best_rank) best = &mirror;
     best_rank = std::max(best_rank, rank);

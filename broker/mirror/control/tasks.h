@@ -7,6 +7,12 @@
 // Watch. References must outlive the tasks. See docs/internals/mirrors.md.
 namespace millrace::mirror {
 
+// watch.cc: returns the names that `selects` accepts. A tenant chooses both its patterns and the names, and all mirrors
+// share one loop, so it pauses whenever it has worked for a moment.
+Task<std::set<std::string_view>> select_names(const Context& context, std::vector<std::string_view> names,
+                                              const Spec& spec, bool (Spec::*selects)(std::string_view) const);
+Task<std::set<std::string_view>> selected_topics(const Context& context, const Spec& spec, const SourceView& view);
+
 // follow_topics.cc: creates and grows topics, and raises their leader epochs. Only `with_configs` does it ask for the
 // settings of the existing ones.
 Task<Status> follow_topics(Watch& watch, Source& source, const SourceView& view, bool with_configs);

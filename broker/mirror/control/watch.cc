@@ -5,6 +5,7 @@
 
 #include "broker/base/numbers.h"
 #include "broker/base/printable.h"
+#include "broker/mirror/control/tasks.h"
 #include "broker/protocol/mirror_api.h"
 
 namespace millrace::mirror {
@@ -36,6 +37,28 @@ const PartitionReport* Survey::find(const Uuid& topic, PartitionIndex partition)
   if (of_topic == topics.end()) return nullptr;
   const auto found = of_topic->second.find(partition);
   return found == of_topic->second.end() ? nullptr : &found->second;
+}
+
+Task<std::set<std::string_view>> select_names(const Context& context, std::vector<std::string_view> names,
+                                              const Spec& spec, bool (Spec::*selects)(std::string_view) const) {
+  constexpr Duration kTurn = std::chrono::milliseconds(5);
+  constexpr int kPauseFactor = 9;
+  std::set<std::string_view> selected;
+  TimePoint began = context.clock->now();
+  for (const std::string_view name : names) {
+    if ((spec.*selects)(name)) selected.insert(name);
+    const Duration worked = context.clock->now() - began;
+    if (!spec.tenant_prefixes || worked < kTurn) continue;
+    co_await context.sleep(kPauseFactor * worked);
+    began = context.clock->now();
+  }
+  co_return selected;
+}
+
+Task<std::set<std::string_view>> selected_topics(const Context& context, const Spec& spec, const SourceView& view) {
+  std::vector<std::string_view> names;
+  for (const auto& each : view.topics) names.emplace_back(each.first);
+  return select_names(context, std::move(names), spec, &Spec::has_topic);
 }
 
 Task<Status> Watch::prepare(Source& source) {

@@ -91,8 +91,10 @@ struct Watch {
   std::map<std::string, std::vector<std::string>> left_out;  // settings, by topic
   std::set<std::string, std::less<>> narrowed_acls;          // see AclChoice::narrowed
   std::set<std::string, std::less<>> closed_copies;          // see AclChoice::closed
-  std::vector<metadata::Acl> lifted_denials;  // see AclChoice::lifted; from the last time that ACLs were copied
-  std::set<std::pair<std::string, Uuid>> topics_with_acls;  // not created yet, but older than the last copy of ACLs
+  std::vector<metadata::Acl> lifted_denials;          // see AclChoice::lifted; from the last time that ACLs were copied
+  std::set<std::string, std::less<>> exposed_copies;  // see AclChoice::exposed
+  std::set<std::pair<std::string, Uuid>> coming_copies;   // the topics whose ACLs are copied before they are
+  std::set<std::pair<std::string, Uuid>> guarded_copies;  // those for which that is done
   std::map<Uuid, std::vector<Offset>> source_ends;
   std::map<ProducerId, std::string> transactional_ids;
 
