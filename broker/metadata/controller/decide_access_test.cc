@@ -129,6 +129,24 @@ TEST_F(AccessTest, long_acls_stop_while_all_still_fit_into_one_response) {
   EXPECT_TRUE(change(command).items.at(0));
 }
 
+TEST_F(AccessTest, a_quota_without_room_stops_a_new_user_but_not_a_change_of_acls) {
+  PutUser command = anna("ns/anna", "p");
+  const auto quotas = std::exchange(command.quotas, {});
+  ASSERT_TRUE(change(command).items.at(0));
+  for (size_t i = 0; i < kQuotaEntitiesMax; ++i) {
+    cluster.state.apply(cluster.image().applied.next(),
+                        ClientQuotaRecord{{.user = std::to_string(i)}, {{QuotaKey::producer_byte_rate, 100}}});
+  }
+  command.quotas = quotas;
+  command.acls = {reading("less").fields()};
+  EXPECT_FALSE(change(command).items.at(0));
+  EXPECT_FALSE(has_acl(cluster.image(), reading("own")));
+  EXPECT_TRUE(has_acl(cluster.image(), reading("less")));
+  command.name = "ben";
+  command.aliases.clear();
+  EXPECT_FALSE(change(command).has_changed);
+}
+
 TEST_F(AccessTest, another_owner_neither_takes_nor_removes_a_user) {
   ASSERT_TRUE(change(anna("ns/anna", "p")).items.at(0));
   PutUser other = anna("other/anna", "q");
