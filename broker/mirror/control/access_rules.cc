@@ -103,6 +103,7 @@ class Chooser {
     for (const Acl& acl : here.own) {
       if (!here.trashed.empty()) granted_.insert(normalized(acl));
       if (acl.allows && acl.type == ResourceType::topic) own_permissions_.add(acl);
+      if (!acl.allows) own_denials_.insert(normalized(acl));
     }
     all_copies_.insert(here.coming.begin(), here.coming.end());
     unexposed_ = all_copies_;
@@ -124,9 +125,8 @@ class Chooser {
     find_closed_copies();
     parts_left_ = here_.room;
     for (const Acl& acl : source_.valid) {
-      if (!acl.allows && (here_.copied.contains(acl) || is_selected(acl) || permissions_.has(acl) ||
-                          (acl.type == ResourceType::topic && covers_one(acl, here_.coming))))
-        take_denial(acl);
+      const bool is_needed = !acl.allows && (is_selected(acl) || permissions_.has(acl) || covers_coming(acl));
+      if (is_needed || (!acl.allows && here_.copied.contains(acl))) take_denial(acl);
     }
     parts_left_ = here_.room;
     for (const Acl& acl : wide_denials_) {
@@ -214,13 +214,15 @@ class Chooser {
 
   void choose(const Acl& acl, bool is_created) { chosen_[acl] = chosen_[acl] || is_created; }
 
+  bool covers_coming(const Acl& acl) const { return acl.type == ResourceType::topic && covers_one(acl, here_.coming); }
   bool covers_trash(const Acl& acl) const { return acl.type == ResourceType::topic && covers_one(acl, here_.trashed); }
 
   bool may_cover_own(const Acl& acl) const {
     if (acl.type == ResourceType::topic) {
       // The wildcard covers the internal topics and the registry's at the source as well.
       const std::string schemas(metadata::kSchemasTopic);
-      if (!stem_of(acl).empty() && covers(acl, schemas) && !here_.copies.contains(schemas)) return true;
+      if (!stem_of(acl).empty() && covers(acl, schemas) && !(acl.allows ? here_.copies : all_copies_).contains(schemas))
+        return true;
       for (const std::string_view internal : {metadata::kOffsetsTopic, metadata::kTransactionsTopic}) {
         if (acl.is_prefix && internal.starts_with(acl.name)) return true;
       }
@@ -265,7 +267,8 @@ class Chooser {
 
   // The mirror cannot remove a permission that was set here, as it does with those that it has copied.
   void note_exposed(const Acl& denial) {
-    if (here_.own.contains(denial) || !covers_one(denial, unexposed_) || !own_permissions_.has(denial)) return;
+    if (!covers_one(denial, unexposed_) || is_among(normalized(denial), own_denials_) || !own_permissions_.has(denial))
+      return;
     for (auto at = unexposed_.lower_bound(stem_of(denial)); at != unexposed_.end() && covers(denial, *at);) {
       choice_.exposed.insert(*at);
       at = unexposed_.erase(at);
@@ -320,6 +323,7 @@ class Chooser {
   Overlaps own_permissions_;         // on topics
   Names all_copies_ = here_.copies;  // also the coming ones
   Names unexposed_;
+  std::set<Acl> own_denials_;      // normalized
   std::set<Acl> granted_;          // those and this cluster's own ACLs, normalized
   std::vector<Acl> withheld_;      // new permissions that cover the trash
   Overlaps missing_denials_;       // that limit a permission, and have no room

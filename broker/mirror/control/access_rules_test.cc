@@ -45,6 +45,8 @@ TEST_F(AccessRules, a_coming_copy_gets_its_part_of_a_wide_denial) {
   here_.coming = {"shop2"};
   EXPECT_THAT(choose({{deny("bob", "*")}}).created,
               UnorderedElementsAre(deny("bob", "orders"), deny("bob", "shop"), deny("bob", "shop2")));
+  here_.coming = {"_schemas"};
+  EXPECT_THAT(choose({{deny("bob", "_schemas")}}).created, UnorderedElementsAre(deny("bob", "_schemas")));
 }
 
 TEST_F(AccessRules, a_denial_without_room_names_the_copies_that_an_own_permission_leaves_open) {
@@ -55,7 +57,7 @@ TEST_F(AccessRules, a_denial_without_room_names_the_copies_that_an_own_permissio
   EXPECT_THAT(choose(source).exposed, IsEmpty());
   here_.own = {allow("Group:dev", "s>")};
   EXPECT_THAT(choose(source).exposed, UnorderedElementsAre("shop", "shop2"));
-  here_.own.insert(deny("bob", "sh>"));
+  here_.own.insert(deny("bob", "*"));
   EXPECT_THAT(choose(source).exposed, IsEmpty());
 }
 

@@ -22,7 +22,10 @@ Task<Result<SourceAcls>> read_acls(Source& source) {
   constexpr int8_t kAny = 1;
   const protocol::DescribeAclsRequest request{kAny, std::nullopt, kAny, std::nullopt, std::nullopt, kAny, kAny};
   CO_TRY_ASSIGN(const protocol::DescribeAclsResponse response, co_await source.call(Source::kAnyBroker, request));
-  CO_TRY(check_code(response.error_code, "reading the ACLs", response.error_message));
+  Status read = check_code(response.error_code, "reading the ACLs", response.error_message);
+  if (code_of(response.error_code) == protocol::ErrorCode::security_disabled)
+    read.error().code = Errc::unsupported_version;
+  CO_TRY(read);
   SourceAcls acls;
   for (const auto& resource : response.resources) {
     for (const auto& one : resource.acls) {
@@ -82,6 +85,7 @@ AccessHere access_here(const Watch& watch, const Spec& spec, const metadata::Clu
     if (!is_of_mirror && (metadata::is_internal_topic(name) || name == metadata::kSchemasTopic)) continue;
     if (const auto original = acl::topic_of_saved(name)) {
       if (here.own_topics.contains(*original) && !here.promoted.contains(*original)) here.own_topics.insert(name);
+      if (is_of_mirror && entry->role() == metadata::MirrorRole::copy) here.coming.insert(name);
       continue;
     }
     const bool is_copy = is_of_mirror && entry->role() == metadata::MirrorRole::copy;
@@ -172,7 +176,7 @@ Task<Status> follow_acls(Watch& watch, Source& source) {
   AclChoice choice = choose_acls(spec, acls, here);
   metadata::FollowAcls command{watch.name, std::move(choice.created), std::move(choice.kept), {}, !mirrors.empty()};
   command.is_from_administrator = watch.is_source_administrator;
-  command.expects_copies = !here.coming.empty();
+  command.expects_copies = !watch.coming_copies.empty();
   if (choice.problem.empty() && lacks_trust(watch, *image, here, command)) {
     choice.problem =
         "those that were set in both clusters do not follow the source, because its mirror has not reached this "
@@ -197,6 +201,12 @@ Task<Status> follow_acls(Watch& watch, Source& source) {
   watch.lifted_denials = std::move(choice.lifted);
   watch.note(kChoosingAcls, choice.problem.empty() ? ok() : Error{Errc::io, choice.problem});
   co_return ok();
+}
+
+bool may_lack_acls(const Mirror& mirror, const Status& copied) {
+  if (copied) return false;
+  const Errc code = copied.error().code;
+  return !mirror.acls.empty() || (code != Errc::permission_denied && code != Errc::unsupported_version);
 }
 
 Task<Status> follow_access(Watch& watch, Source& source) {

@@ -89,9 +89,27 @@ TEST_F(FollowedAccess, a_new_topic_is_copied_only_after_the_acls_that_the_source
   };
   EXPECT_EQ(follow(), "ACLs ");
   EXPECT_THAT(watch_.skipped["secret"], HasSubstr("no quorum"));
+  copy_access();
+  EXPECT_EQ(follow(), "ACLs ") << "also while no ACL has been copied";
   of_acls = ok();
   EXPECT_EQ(follow(), "ACLs topic ");
   EXPECT_EQ(follow(), "topic ");
+}
+
+TEST_F(FollowedAccess, a_copy_of_saved_records_gets_its_part_of_a_wide_denial) {
+  const MirroredTopic saved{.id = Uuid::from_random(5, 6), .name = "old.diverged.1798829169", .mirror = "m"};
+  create(saved.name, saved.id, 1);
+  put(saved);
+  acls_at_source_ = {{.name = "*", .principal = "Group:interns", .host = "*", .allows = false}};
+  std::vector<std::string> names;
+  context_.change_metadata = [&](const metadata::ChangeMirrors& command, const auto& done) {
+    if (const auto* const acls = std::get_if<metadata::FollowAcls>(&command.change)) {
+      for (const metadata::Acl& acl : acls->created) names.push_back(acl.name);
+    }
+    done(ok());
+  };
+  round();
+  EXPECT_THAT(names, ElementsAre(saved.name, "u"));
 }
 
 using SelectedNames = ControlTest;
@@ -111,7 +129,9 @@ TEST_F(SelectedNames, a_tenants_costly_pattern_leaves_the_loop_to_others) {
   context_.clock = &clock;
   const Spec spec =
       Spec::parse({{"bootstrap.servers", "old:9092"}, {"topics.pattern", "a."}, {"tenant.prefixes", "a"}}).value();
-  auto selecting = select_names(context_, {"a1", "a22", "b1", "a2"}, spec, &Spec::has_topic);
+  SourceView view;
+  for (const char* name : {"a1", "a22", "b1", "a2"}) view.topics[name] = {};
+  auto selecting = selected_topics(context_, spec, view);
   EXPECT_FALSE(selecting.await_ready());
   EXPECT_THAT(run(std::move(selecting)), ElementsAre("a1", "a2"));
 }

@@ -33,7 +33,7 @@ Task<std::vector<std::string>> configured_groups(const Watch& watch, Source& sou
   }
   std::vector<std::string_view> all(names.begin(), names.end());
   const std::set<std::string_view> selected =
-      co_await select_names(watch.context, std::move(all), source.access().spec, &Spec::has_group);
+      co_await selected_groups(watch.context, source.access().spec, std::move(all));
   std::vector<std::string> result(selected.begin(), selected.end());
   result.resize(std::min(result.size(), metadata::kConfiguredGroupsMax));
   co_return result;

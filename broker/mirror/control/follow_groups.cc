@@ -241,8 +241,7 @@ Task<std::vector<GroupHere>> look_for_deleted_groups(Watch& watch, const Spec& s
   std::set<std::string, std::less<>> groups;
   for (const GroupHere& one : *here) groups.insert(one.group);
   std::vector<std::string_view> names(groups.begin(), groups.end());
-  const std::set<std::string_view> selected =
-      co_await select_names(watch.context, std::move(names), spec, &Spec::has_group);
+  const std::set<std::string_view> selected = co_await selected_groups(watch.context, spec, std::move(names));
   std::erase_if(*here, [&](const GroupHere& one) { return !selected.contains(one.group); });
   co_return *std::move(here);
 }

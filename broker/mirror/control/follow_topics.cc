@@ -221,8 +221,7 @@ Task<Done> copy_denials_first(Watch& watch, Source& source, Plan& result) {
   if (!are_known) copied = co_await follow_acls(watch, source);
   const metadata::ImagePointer image = watch.context.image();
   const Mirror* const mirror = find_mirror(*image, watch.name);
-  // A source that has never shown its ACLs is reported, but does not hold up the records.
-  if (mirror == nullptr || mirror->acls.empty()) copied = ok();
+  if (mirror == nullptr || !may_lack_acls(*mirror, copied)) copied = ok();
   watch.guarded_copies.clear();
   if (copied) watch.guarded_copies = std::move(coming);
   std::erase_if(result.commands, [&](const FollowTopic& one) {

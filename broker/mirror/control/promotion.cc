@@ -90,13 +90,35 @@ Result<PromotionChoice> choose_promoted(const metadata::ClusterImage& image, con
   return choice;
 }
 
-Status Promotion::select() {
+Task<Status> Promotion::select() {
+  // A tenant's pattern can be costly, so it is turned into names first.
+  const metadata::ImagePointer before = context_.image();
+  const Mirror* const mirror = find_mirror(*before, watch_.name);
+  Selection selection = selection_;
+  if (mirror != nullptr && mirror->properties.contains(protocol::mirror_property::kTenantPrefixes) &&
+      !is_for_all(request_)) {
+    std::vector<std::string> known;
+    for (const MirroredTopic* const entry : topics_of(*before, watch_.name)) known.push_back(entry->name);
+    for (const auto& each : watch_.skipped) known.push_back(each.first);
+    std::vector<std::string_view> names(known.begin(), known.end());
+    const std::function<bool(std::string_view)> selects = [this](std::string_view name) {
+      return selection_.has(name);
+    };
+    const std::set<std::string_view> selected =
+        co_await select_names(context_, std::move(names), /*is_tenant=*/true, selects);
+    selection = Selection();
+    for (const std::string_view name : selected) selection.names.emplace(name);
+    const metadata::ImagePointer now = context_.image();
+    const Mirror* const after = find_mirror(*now, watch_.name);
+    if (after == nullptr || after->properties != mirror->properties || after->owner != mirror->owner)
+      co_return Errc::conflict;
+  }
   image_ = context_.image();
   topics_.clear();
-  TRY_ASSIGN(PromotionChoice choice, choose_promoted(*image_, watch_, request_, selection_, response_));
+  CO_TRY_ASSIGN(PromotionChoice choice, choose_promoted(*image_, watch_, request_, selection, response_));
   topics_ = std::move(choice.topics);
   read_only_ = std::move(choice.read_only);
-  return ok();
+  co_return ok();
 }
 
 // Takes the present entries of the selected topics.

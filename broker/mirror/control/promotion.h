@@ -74,7 +74,7 @@ class Promotion {
   }
 
   // promotion.cc
-  Status select();
+  Task<Status> select();
   Status refresh();
   Task<Status> look_at_source(bool with_topics);
   Task<Done> name_misplaced_groups();

@@ -32,7 +32,7 @@ Task<Result<Ends>> Promotion::ask_once_more() {
 }
 
 Task<Status> Promotion::force() {
-  CO_TRY(select());
+  CO_TRY(co_await select());
   if (is_blocked()) co_return ok();
   for (const TopicStep& step : read_only_)
     add_bounded(

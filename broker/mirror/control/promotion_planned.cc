@@ -31,14 +31,14 @@ Task<Status> Promotion::plan() {
   const metadata::ImagePointer image = context_.image();
   const Mirror* const mirror = find_mirror(*image, watch_.name);
   if (mirror == nullptr) co_return Errc::conflict;
-  CO_TRY(select());
+  CO_TRY(co_await select());
   if (topics_.empty() && (mirror->is_finished || !is_for_all(request_)) && !is_blocked()) co_return ok();
   response_ = {};
   if (mirror->is_paused) co_return Error{Errc::policy_violation, "The mirror is paused."};
   const Status seen = co_await look_at_source(true);
   if (!seen)
     co_return Error{Errc::io, "The source cannot be asked, so only --force can promote: " + message_of(seen.error())};
-  CO_TRY(select());
+  CO_TRY(co_await select());
   if (topics_of(*image_, watch_.name).empty() && !watch_.is_copied_by_source && !imports_schemas(mirror))
     obstacle(kNoTopicSelected);
   if (is_blocked()) co_return ok();
@@ -265,7 +265,7 @@ Task<Status> Promotion::copy_last_settings() {
   const metadata::ImagePointer image = context_.image();
   const Mirror* const mirror = find_mirror(*image, watch_.name);
   if (mirror == nullptr) co_return Errc::conflict;
-  if (!access && !mirror->acls.empty()) {
+  if (may_lack_acls(*mirror, access)) {
     co_return Error{Errc::io,
                     "The ACLs cannot be copied, so a revoked permission could stay: " + message_of(access.error()) +
                         ". To promote anyway, replace the mirror with one without --acls."};
@@ -302,7 +302,7 @@ Task<Status> Promotion::reach_final_ends() {
   co_await name_misplaced_groups();
   CO_TRY(co_await stands_still(ends));
   CO_TRY(co_await follow_topics(watch_, source_, view_, false));
-  CO_TRY(select());
+  CO_TRY(co_await select());
   for (const MirroredTopic* const entry : topics_) {
     if (!ends.contains(entry->id)) obstacle("Topic " + entry->name + " has just been created at the source.");
   }

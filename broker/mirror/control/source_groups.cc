@@ -120,7 +120,7 @@ Task<Status> read_groups_of(const Context& context, Source& source, BrokerId bro
   CO_TRY(check_code(listed.error_code, "listing the groups"));
   std::vector<std::string_view> names;
   for (const auto& group : listed.groups) names.emplace_back(group.group_id);
-  const std::set<std::string_view> selected = co_await select_names(context, std::move(names), spec, &Spec::has_group);
+  const std::set<std::string_view> selected = co_await selected_groups(context, spec, std::move(names));
   Asked asked;
   for (const auto& group : listed.groups) {
     const bool has_members = !group.group_state.empty() && group.group_state != "Empty" && group.group_state != "Dead";

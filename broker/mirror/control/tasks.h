@@ -10,7 +10,9 @@ namespace millrace::mirror {
 // watch.cc: returns the names that `selects` accepts. A tenant chooses both its patterns and the names, and all mirrors
 // share one loop, so it pauses whenever it has worked for a moment.
 Task<std::set<std::string_view>> select_names(const Context& context, std::vector<std::string_view> names,
-                                              const Spec& spec, bool (Spec::*selects)(std::string_view) const);
+                                              bool is_tenant, std::function<bool(std::string_view)> selects);
+Task<std::set<std::string_view>> selected_groups(const Context& context, const Spec& spec,
+                                                 std::vector<std::string_view> names);
 Task<std::set<std::string_view>> selected_topics(const Context& context, const Spec& spec, const SourceView& view);
 
 // follow_topics.cc: creates and grows topics, and raises their leader epochs. Only `with_configs` does it ask for the
@@ -46,6 +48,9 @@ inline constexpr const char* kKeysUnchecked =
 // follow_access.cc: ACLs and quotas. It fails if a revocation may be missing, and notes other faults in the watch.
 Task<Status> follow_access(Watch& watch, Source& source);
 Task<Status> follow_acls(Watch& watch, Source& source);  // even if the mirror has no copies
+// Whether that outcome must hold up new copies and a planned promotion. A source that has never had an authorizer or
+// let the mirror read its ACLs is only reported.
+bool may_lack_acls(const Mirror& mirror, const Status& copied);
 
 // follow_schemas.cc: imports schemas whenever the mirror asks for it. The task does not end.
 Task<Done> follow_schemas(Watch& watch);

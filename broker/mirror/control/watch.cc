@@ -40,15 +40,15 @@ const PartitionReport* Survey::find(const Uuid& topic, PartitionIndex partition)
 }
 
 Task<std::set<std::string_view>> select_names(const Context& context, std::vector<std::string_view> names,
-                                              const Spec& spec, bool (Spec::*selects)(std::string_view) const) {
+                                              bool is_tenant, std::function<bool(std::string_view)> selects) {
   constexpr Duration kTurn = std::chrono::milliseconds(5);
   constexpr int kPauseFactor = 9;
   std::set<std::string_view> selected;
   TimePoint began = context.clock->now();
   for (const std::string_view name : names) {
-    if ((spec.*selects)(name)) selected.insert(name);
+    if (selects(name)) selected.insert(name);
     const Duration worked = context.clock->now() - began;
-    if (!spec.tenant_prefixes || worked < kTurn) continue;
+    if (!is_tenant || worked < kTurn) continue;
     co_await context.sleep(kPauseFactor * worked);
     began = context.clock->now();
   }
@@ -58,7 +58,14 @@ Task<std::set<std::string_view>> select_names(const Context& context, std::vecto
 Task<std::set<std::string_view>> selected_topics(const Context& context, const Spec& spec, const SourceView& view) {
   std::vector<std::string_view> names;
   for (const auto& each : view.topics) names.emplace_back(each.first);
-  return select_names(context, std::move(names), spec, &Spec::has_topic);
+  return select_names(context, std::move(names), spec.tenant_prefixes.has_value(),
+                      [&spec](std::string_view name) { return spec.has_topic(name); });
+}
+
+Task<std::set<std::string_view>> selected_groups(const Context& context, const Spec& spec,
+                                                 std::vector<std::string_view> names) {
+  return select_names(context, std::move(names), spec.tenant_prefixes.has_value(),
+                      [&spec](std::string_view name) { return spec.has_group(name); });
 }
 
 Task<Status> Watch::prepare(Source& source) {

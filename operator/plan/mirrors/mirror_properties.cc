@@ -109,12 +109,14 @@ bool selects_topic(const ConfigValues& properties, const std::string& topic) {
 
 NamePattern::NamePattern(const std::string& text) {
   constexpr int64_t kMemoryMax = 2 << 20;  // as in the brokers
+  constexpr int kInstructionsMax = 5'000;
   if (text.empty()) return;
   RE2::Options options;
   options.set_log_errors(false);
   options.set_never_capture(true);
   options.set_max_mem(kMemoryMax);
   compiled_ = std::make_shared<const RE2>(protocol::pattern_of_list(text), options);
+  if (compiled_->ProgramSize() > kInstructionsMax) compiled_.reset();  // The brokers refuse it.
 }
 
 bool NamePattern::matches(const std::string& name) const { return compiled_ && RE2::FullMatch(name, *compiled_); }
