@@ -138,10 +138,16 @@ TEST_F(AccessTest, a_quota_without_room_stops_a_new_user_but_not_a_change_of_acl
                         ClientQuotaRecord{{.user = std::to_string(i)}, {{QuotaKey::producer_byte_rate, 100}}});
   }
   command.quotas = quotas;
+  command.scram = anna("ns/anna", "rotated").scram;
   command.acls = {reading("less").fields()};
   EXPECT_FALSE(change(command).items.at(0));
   EXPECT_FALSE(has_acl(cluster.image(), reading("own")));
   EXPECT_TRUE(has_acl(cluster.image(), reading("less")));
+  EXPECT_EQ(user()->scram.at(ScramMechanism::sha512), password("p")) << "the operator keeps the former Secret";
+  command.former_owner = std::exchange(command.owner, "ns/successor");
+  command.acls.clear();
+  EXPECT_FALSE(change(command).items.at(0));
+  EXPECT_FALSE(has_acl(cluster.image(), reading("less")));
   command.name = "ben";
   command.aliases.clear();
   EXPECT_FALSE(change(command).has_changed);

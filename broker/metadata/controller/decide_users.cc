@@ -182,17 +182,18 @@ Status put_user(const ClusterImage& image, const PutUser& command, Timestamp now
   if (before.is_empty() && user_count(image) >= kUsersMax) return too_many_users();
   TRY_ASSIGN(const User after, wanted_user(image, before, command, now));
   const Status acls = add_owned_acls(image, before, after, command.rule, decision.records);
-  if (!acls) decision.records = revocations(image, before, after, command.rule);
-  TRY(acls);
-  // A user that exists has had no quota either, so only a new one must wait for it.
-  Status quotas = add_owned_quotas(image, before, command, decision.records);
-  if (!quotas && before.owner != command.owner) {
-    decision.records.clear();
-    return quotas;
+  const Status changed = acls ? add_owned_quotas(image, before, command, decision.records) : acls;
+  if (!changed && acls && before.owner == command.owner) {  // Only the quota has no room, so the ACLs still change.
+    User rest = before;
+    rest.owned.acls = after.owned.acls;
+    if (rest != before) add(decision.records, UserRecord{command.name, std::move(rest)});
+  } else if (!changed) {
+    decision.records = revocations(image, before, after, command.rule);
   }
+  TRY(changed);
   if (after != before) add(decision.records, UserRecord{command.name, after});
   if (command.intent == PutUser::Intent::remove) end_tokens_of(image, {command.name}, decision.records);
-  return quotas;
+  return ok();
 }
 
 // A KafkaUser asks for this level, and the operator has no other moment to raise it.
