@@ -40,7 +40,7 @@ struct AccessHere {
   bool is_copied_by_source = false;   // the source is also the standby of some topics
   size_t room = metadata::kMirroredAccessMax;
   std::set<metadata::Acl> own{};  // that were set here
-  Names coming{};                 // future copies, and those of saved records; they get only denials
+  Names coming{};                 // other names whose denials guard records of the source; they get no permissions
 };
 
 struct AclChoice {

@@ -23,7 +23,8 @@ Task<Result<SourceAcls>> read_acls(Source& source) {
   const protocol::DescribeAclsRequest request{kAny, std::nullopt, kAny, std::nullopt, std::nullopt, kAny, kAny};
   CO_TRY_ASSIGN(const protocol::DescribeAclsResponse response, co_await source.call(Source::kAnyBroker, request));
   Status read = check_code(response.error_code, "reading the ACLs", response.error_message);
-  if (code_of(response.error_code) == protocol::ErrorCode::security_disabled)
+  const protocol::ErrorCode code = code_of(response.error_code);
+  if (code == protocol::ErrorCode::security_disabled || code == protocol::ErrorCode::unsupported_version)
     read.error().code = Errc::unsupported_version;
   CO_TRY(read);
   SourceAcls acls;
@@ -75,6 +76,27 @@ bool lacks_trust(const Watch& watch, const metadata::ClusterImage& image, const 
          !here.copies.empty() && !has_yielded(image, watch.name);
 }
 
+// The source's records are also in future copies, in deleted ones, and in saved records, which have the ACLs of the
+// topic that they were saved from.
+Names names_to_guard(const Watch& watch, const metadata::ClusterImage& image, const Mirror& mirror, const Names& own) {
+  Names names;
+  const auto add = [&](std::string_view name) {
+    if (!own.contains(name)) names.emplace(name);
+    for (auto from = acl::topic_of_saved(name); from; from = acl::topic_of_saved(*from)) {
+      if (!own.contains(*from)) names.emplace(*from);
+    }
+  };
+  for (const auto& each : watch.coming_copies) add(each.first);
+  for (const MirroredTopic* const entry : topics_of(image, mirror.name)) {
+    if (acl::topic_of_saved(entry->name) && image.find_topic(entry->id) != nullptr) add(entry->name);
+  }
+  for (const auto& [id, topic] : recovery_of(image).trash) {
+    const auto origin = topic->config.find(metadata::kDeletedCopyOf);
+    if (origin != topic->config.end() && origin->second == mirror.source_cluster) add(topic->name);
+  }
+  return names;
+}
+
 AccessHere access_here(const Watch& watch, const Spec& spec, const metadata::ClusterImage& image,
                        const Mirror& mirror) {
   AccessHere here{.trashed = own_trash(watch, image, mirror), .copied = {mirror.acls.begin(), mirror.acls.end()}};
@@ -85,7 +107,6 @@ AccessHere access_here(const Watch& watch, const Spec& spec, const metadata::Clu
     if (!is_of_mirror && (metadata::is_internal_topic(name) || name == metadata::kSchemasTopic)) continue;
     if (const auto original = acl::topic_of_saved(name)) {
       if (here.own_topics.contains(*original) && !here.promoted.contains(*original)) here.own_topics.insert(name);
-      if (is_of_mirror && entry->role() == metadata::MirrorRole::copy) here.coming.insert(name);
       continue;
     }
     const bool is_copy = is_of_mirror && entry->role() == metadata::MirrorRole::copy;
@@ -98,9 +119,7 @@ AccessHere access_here(const Watch& watch, const Spec& spec, const metadata::Clu
   for (const Acl& acl : mirror.acls) {
     if (!image.acls || image.acls->all.find(acl) == nullptr) here.deleted.insert(acl);
   }
-  for (const auto& each : watch.coming_copies) {
-    if (image.find_topic(each.first) == nullptr) here.coming.insert(each.first);
-  }
+  here.coming = names_to_guard(watch, image, mirror, here.own_topics);
   here.is_copied_by_source = watch.is_copied_by_source;
   size_t others = 0;
   if (image.acls) {

@@ -109,7 +109,29 @@ TEST_F(FollowedAccess, a_copy_of_saved_records_gets_its_part_of_a_wide_denial) {
     done(ok());
   };
   round();
-  EXPECT_THAT(names, ElementsAre(saved.name, "u"));
+  EXPECT_THAT(names, ElementsAre("old", saved.name, "u"));
+  MirroredTopic promoted = saved;
+  promoted.stage = Stage::promoted;
+  put(promoted);
+  names.clear();
+  round();
+  EXPECT_THAT(names, ElementsAre("old", saved.name, "u"));
+}
+
+TEST_F(FollowedAccess, a_source_that_has_no_acls_holds_up_nothing) {
+  copy_access();
+  for (const auto code : {protocol::ErrorCode::security_disabled, protocol::ErrorCode::unsupported_version,
+                          protocol::ErrorCode::unknown_server_error}) {
+    server_.serve<protocol::DescribeAclsRequest>([code](const auto&) {
+      protocol::DescribeAclsResponse response;
+      response.error_code = protocol::wire(code);
+      return response;
+    });
+    EXPECT_TRUE(run(watch_.prepare(source_)));
+    const Status copied = run(follow_acls(watch_, source_));
+    EXPECT_EQ(may_lack_acls(*find_mirror(*context_.image(), "m"), copied),
+              code == protocol::ErrorCode::unknown_server_error);
+  }
 }
 
 using SelectedNames = ControlTest;
