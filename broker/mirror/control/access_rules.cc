@@ -105,6 +105,10 @@ class Chooser {
       if (acl.allows && acl.type == ResourceType::topic) own_permissions_.add(acl);
       if (!acl.allows) own_denials_.insert(normalized(acl));
     }
+    const std::set<Acl> whole(source.valid.begin(), source.valid.end());
+    for (const Acl& acl : here.copied) {
+      if (!whole.contains(acl)) weight_of_parts_ += metadata::acl_weight(acl);
+    }
     all_copies_.insert(here.coming.begin(), here.coming.end());
     unexposed_ = all_copies_;
   }
@@ -130,7 +134,7 @@ class Chooser {
     }
     parts_left_ = here_.room;
     for (const Acl& acl : wide_denials_) {
-      if (!narrow(acl, all_copies_, /*is_created=*/true)) note_exposed(acl);
+      if (!narrow(acl, all_copies_, /*is_created=*/true) && limits_own_permission(acl)) choose(acl, true);
     }
     keep_copied_parts();
     for (const Acl& acl : here_.copied) {
@@ -244,12 +248,16 @@ class Chooser {
       Acl part = pattern;
       part.is_prefix = are_prefixes;
       part.name = *at;
-      if (!chosen_.contains(part) && parts_left_ == 0) {
+      const bool is_new = is_created && !here_.copied.contains(part) && !chosen_.contains(part);
+      const size_t weight = is_new ? metadata::acl_weight(part) : 0;
+      if ((!chosen_.contains(part) && parts_left_ == 0) ||
+          (is_new && weight_of_parts_ + weight > metadata::kMirroredAccessMax / 2)) {
         unfinished_.insert(normalized(pattern));
         note_lack_of_room();
         return false;
       }
       if (!chosen_.contains(part)) --parts_left_;
+      weight_of_parts_ += weight;
       choose(part, is_created);
       if (is_created && pattern.allows) choice_.narrowed.insert(*at);
     }
@@ -266,9 +274,12 @@ class Chooser {
   }
 
   // The mirror cannot remove a permission that was set here, as it does with those that it has copied.
+  bool limits_own_permission(const Acl& denial) const {
+    return !is_among(normalized(denial), own_denials_) && own_permissions_.has(denial);
+  }
+
   void note_exposed(const Acl& denial) {
-    if (!covers_one(denial, unexposed_) || is_among(normalized(denial), own_denials_) || !own_permissions_.has(denial))
-      return;
+    if (!covers_one(denial, unexposed_) || !limits_own_permission(denial)) return;
     for (auto at = unexposed_.lower_bound(stem_of(denial)); at != unexposed_.end() && covers(denial, *at);) {
       choice_.exposed.insert(*at);
       at = unexposed_.erase(at);
@@ -277,7 +288,8 @@ class Chooser {
 
   void note_lack_of_room() {
     choice_.problem = "some are left out, because there is room for only " + std::to_string(here_.room) +
-                      " ACLs with 2 MiB of names; revoke permissions in both clusters until that is corrected";
+                      " ACLs with 2 MiB of names, half of them for narrowed patterns; revoke permissions in both "
+                      "clusters until that is corrected";
   }
 
   // What has been copied keeps its place, so that one team's new ACLs do not displace those of another.
@@ -329,6 +341,7 @@ class Chooser {
   Overlaps missing_denials_;       // that limit a permission, and have no room
   std::vector<Acl> wide_denials_;  // of topics
   size_t parts_left_ = 0;          // that narrow() may add
+  size_t weight_of_parts_ = 0;     // that are copied or will be
   std::set<Acl> unfinished_;       // the patterns that it has cut short, normalized
   AclChoice choice_;
 };

@@ -156,6 +156,23 @@ TEST_F(AccessRules, a_kept_denial_counts_as_lifted_unless_the_source_has_it_or_i
               UnorderedElementsAre(deny("eve", "old"), deny("bob", "shop")));
 }
 
+TEST_F(AccessRules, a_team_with_many_topics_leaves_room_for_the_acls_of_others) {
+  here_.own_topics = {"shop.own"};
+  for (int i = 0; i < 12'000; ++i) here_.copies.insert("shop." + std::to_string(i));
+  SourceAcls source;
+  for (const char* const user : {"shop.c", "shop.b", "shop.a"}) {
+    source.valid.insert(source.valid.begin(), {allow(user, "shop.>"), deny(std::string(user) + "2", "shop.>")});
+    const AclChoice choice = choose(source);
+    here_.copied = {choice.created.begin(), choice.created.end()};
+  }
+  here_.own = {allow("bob", "orders")};
+  source.valid.insert(source.valid.end(), {allow("ann", "orders"), deny("bob", "*")});
+  const AclChoice choice = choose(source);
+  EXPECT_EQ(std::ranges::count(choice.created, allow("ann", "orders")), 1);
+  EXPECT_EQ(std::ranges::count(choice.created, deny("bob", "*")), 1);
+  EXPECT_THAT(choice.exposed, IsEmpty());
+}
+
 TEST_F(AccessRules, long_names_use_up_the_room_without_delaying_a_revocation) {
   SourceAcls source{{allow("bob", "orders")}};
   for (int i = 0; i < 4000; ++i)
