@@ -25,6 +25,7 @@ struct UserChange {
   std::vector<acl::Acl> acls{};        // without principals
   std::map<std::string, double> quotas{};
   std::string salted_password{};  // from salted_password_of(); "": it is computed for each request
+  int32_t max_acls = 0;           // of the owner's namespace; 0: no limit
 };
 
 // Takes milliseconds, so a caller that repeats a change should keep the result. "" if there is no password.

@@ -465,6 +465,7 @@ spec:
                       maxItems: 100
                       x-kubernetes-list-type: set
                       items: {type: string, maxLength: 249, pattern: '^([a-zA-Z0-9._-]|[{]namespace[}])+$'}
+                    maxAcls: {type: integer, format: int32, minimum: 1, maximum: 100000, description: "Maximum number of ACLs that the KafkaUsers of each such namespace can have together. Each operation of a rule counts as one ACL, and so does each user. An ACL counts once more for every 200 bytes of its names. By default, there is no limit."}
               authorization:
                 description: "Settings for authorization, which restricts users to the permissions that their ACLs grant."
                 type: object

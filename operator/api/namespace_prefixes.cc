@@ -39,12 +39,17 @@ bool overlaps_an_entry(const std::string& prefix, const std::vector<NamespacePre
 
 }  // namespace
 
-std::vector<std::string> prefixes_of(const std::vector<NamespacePrefixes>& all, const std::string& name_space) {
-  const NamespacePrefixes none;
+const NamespacePrefixes& entry_of(const std::vector<NamespacePrefixes>& all, const std::string& name_space) {
+  static const NamespacePrefixes none;
   const NamespacePrefixes* entry = &none;
   for (const NamespacePrefixes& one : all) {
     if (one.name_space == name_space || (one.name_space == "*" && entry == &none)) entry = &one;
   }
+  return *entry;
+}
+
+std::vector<std::string> prefixes_of(const std::vector<NamespacePrefixes>& all, const std::string& name_space) {
+  const NamespacePrefixes* const entry = &entry_of(all, name_space);
   std::vector<std::string> prefixes;
   for (const std::string& pattern : entry->prefixes) {
     const std::string prefix = for_namespace(pattern, name_space);

@@ -39,7 +39,8 @@ Result<metadata::PutUser> wanted_by(const protocol::PutUserRequest& request) {
                             .intent = request.intent == kKeepGroup ? Intent::keep : static_cast<Intent>(request.intent),
                             .former_password_ms = request.former_password_ms,
                             .aliases = {request.aliases.begin(), request.aliases.end()},
-                            .is_group = request.intent == kKeepGroup};
+                            .is_group = request.intent == kKeepGroup,
+                            .max_acls = request.max_acls};
   if (command.intent < Intent::keep || command.intent > Intent::release) return Error{Errc::invalid_argument, "intent"};
   for (const auto& one : request.credentials) {
     const auto mechanism = static_cast<ScramMechanism>(one.mechanism);

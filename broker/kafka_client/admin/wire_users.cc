@@ -19,6 +19,7 @@ protocol::PutUserRequest request_for(const UserChange& change) {
   const bool keeps_group = change.intent == UserChange::Intent::keep && change.name.starts_with(acl::kGroupPrefix);
   request.intent = keeps_group ? kKeepGroup : static_cast<int8_t>(change.intent);
   request.former_password_ms = change.former_password_ms;
+  request.max_acls = change.max_acls;
   request.aliases = change.aliases;
   if (!change.password.empty()) {
     auto& credential = request.credentials.emplace_back();

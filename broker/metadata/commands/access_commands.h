@@ -53,6 +53,8 @@ struct PutUser {
   QuotaLimits quotas{};
   AdministratorRule rule{};
   bool is_group = false;  // `name` begins with "Group:", and is the principal of the ACLs
+  // The limit of the owner's namespace; 0: none. Each of its users counts as one, and each ACL as acl_weight().
+  int32_t max_acls = 0;
 };
 
 // One item. Errors: policy_violation, permission_denied.

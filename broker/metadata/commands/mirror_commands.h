@@ -16,6 +16,8 @@ inline constexpr size_t kMirroredAccessMax = 10'000;  // ACLs of one mirror, and
 // successors.
 inline constexpr size_t kMirroredAclBytesMax = 2 << 20;
 inline size_t text_bytes(const Acl& acl) { return acl.name.size() + acl.principal.size() + acl.host.size(); }
+// A long ACL counts as several, so that ACLs whose weights are within the first limit are also within the second.
+inline size_t acl_weight(const Acl& acl) { return 1 + text_bytes(acl) / 200; }
 // A promotion raises the leader epochs by this much, so that they are above those that the source reaches afterwards.
 inline constexpr int32_t kPromotionEpochStep = 100'000;
 inline constexpr LeaderEpoch kSourceEpochMax{INT32_MAX - 100 * kPromotionEpochStep};

@@ -109,6 +109,33 @@ TEST_F(AccessTest, an_owner_can_narrow_a_permission_in_a_full_cluster) {
   EXPECT_TRUE(change(command).items.at(0));
 }
 
+TEST_F(AccessTest, a_namespace_stays_within_its_limit_and_takes_nothing_from_others) {
+  const auto put = [&](const std::string& name, const std::string& owner, const std::vector<std::string>& topics,
+                       int32_t max_acls = 5) {
+    const std::vector<Acl> acls = [&] {
+      std::vector<Acl> all;
+      for (const std::string& topic : topics) all.push_back(reading(topic));
+      return all;
+    }();
+    PutUser command{.name = name, .owner = owner, .max_acls = max_acls};
+    for (const Acl& acl : acls) command.acls.push_back(acl.fields());
+    return change(command).items.at(0).has_value();
+  };
+  ASSERT_TRUE(put("anna", "shop/anna", {"a", "b"}));
+  ASSERT_TRUE(change(PutUser{.name = "anna", .owner = "shop/anna", .intent = PutUser::Intent::release}).items.at(0));
+  EXPECT_FALSE(put("bert", "shop/bert", {"a", "b"})) << "a retained user still counts";
+  EXPECT_FALSE(put("bert", "shop/bert", {std::string(200, 'a')})) << "a long ACL counts as two";
+  EXPECT_TRUE(put("bert", "shop/bert", {"a"}));
+  EXPECT_FALSE(put("cleo", "shop/cleo", {}));
+  EXPECT_TRUE(put("dora", "shop-eu/dora", {"a", "b", "c", "d"}));
+  EXPECT_TRUE(put("bert", "shop/bert", {"b"}, 2)) << "a namespace above its limit can replace an ACL";
+  Acl revoked = reading("b");
+  revoked.principal = "User:bert";
+  ASSERT_TRUE(has_acl(cluster.image(), revoked));
+  EXPECT_FALSE(put("bert", "shop/bert", {"c", "d"}));
+  EXPECT_FALSE(has_acl(cluster.image(), revoked));
+}
+
 TEST_F(AccessTest, long_acls_stop_while_all_still_fit_into_one_response) {
   const auto long_acl = [](size_t i) { return reading(std::to_string(100'000 + i) + std::string(1008, 'x')); };
   PutUser command = anna("ns/anna", "p");

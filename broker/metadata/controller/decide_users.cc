@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
+#include "broker/metadata/commands/mirror_commands.h"
 #include "broker/metadata/controller/access_decisions.h"
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/level_in_use.h"
@@ -96,6 +98,30 @@ Result<User> wanted_user(const ClusterImage& image, const User& before, const Pu
   return user;
 }
 
+// Keeps one team from using up the limits of the cluster, and those of its standby's mirror. A namespace that is above
+// its limit keeps what it has.
+Status check_namespace_limit(const ClusterImage& image, const User& before, const User& after, int32_t max_acls) {
+  if (max_acls <= 0) return ok();
+  const std::string name_space = after.owner.substr(0, after.owner.find('/') + 1);
+  const auto weight = [&](const User& user) {
+    std::string_view owner = user.owner;
+    if (owner.starts_with(kReleased)) owner.remove_prefix(kReleased.size());
+    if (name_space.empty() || !owner.starts_with(name_space)) return size_t{0};
+    size_t sum = 1;
+    for (const Acl& acl : user.owned.acls) sum += acl_weight(acl);
+    return sum;
+  };
+  if (weight(after) <= weight(before)) return ok();
+  size_t total = weight(after) - weight(before);
+  if (image.users) {
+    for (const auto& each : image.users->by_name) total += weight(each.second);
+  }
+  if (std::cmp_less_equal(total, max_acls)) return ok();
+  return Error{Errc::policy_violation, "the namespace's users and their ACLs would count as " + std::to_string(total) +
+                                           ", but its maxAcls in the cluster's spec.namespacePrefixes is " +
+                                           std::to_string(max_acls)};
+}
+
 Status add_owned_acls(const ClusterImage& image, const User& before, const User& after, const AdministratorRule& rule,
                       std::vector<machine::Record>& records) {
   std::set<Acl> added, removed;
@@ -181,7 +207,8 @@ Status put_user(const ClusterImage& image, const PutUser& command, Timestamp now
   }
   if (before.is_empty() && user_count(image) >= kUsersMax) return too_many_users();
   TRY_ASSIGN(const User after, wanted_user(image, before, command, now));
-  const Status acls = add_owned_acls(image, before, after, command.rule, decision.records);
+  Status acls = check_namespace_limit(image, before, after, command.max_acls);
+  if (acls) acls = add_owned_acls(image, before, after, command.rule, decision.records);
   const Status changed = acls ? add_owned_quotas(image, before, command, decision.records) : acls;
   if (!changed && acls && before.owner == command.owner) {  // Only the quota has no room, so the ACLs still change.
     User rest = before;

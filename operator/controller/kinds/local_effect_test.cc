@@ -221,6 +221,7 @@ TEST(LocalEffect, every_field_of_the_schema_does_something_is_refused_or_is_name
       {"/listeners/0/tlsRoute/parentRefs/0/sectionName", "a", "named"},
       {"/namespacePrefixes/0/namespace", "a", "ignored in silence"},  // concerns KafkaTopics, not processes
       {"/namespacePrefixes/0/prefixes/0", "a", "ignored in silence"},
+      {"/namespacePrefixes/0/maxAcls", 7, "ignored in silence"},
       {"/authorization/enabled", true, "refused"},
       {"/authorization/superUsers/0", "a", "refused"},
       {"/authorization/allowIfNoAcl", true, "refused"},

@@ -122,6 +122,8 @@ Status observe_login(Pass& pass, Users& users, bool is_foreign, UserObserved& ob
   }
   admin::UserChange& last = pass.memory<UserMemory>().change;
   admin::UserChange& change = observed.change = plan::wanted_user(user, observed.credentials);
+  if (user.name_space != cluster.name_space)
+    change.max_acls = api::entry_of(cluster.namespace_prefixes, user.name_space).max_acls.value_or(0);
   change.salted_password = change.password == last.password ? last.salted_password : admin::salted_password_of(change);
   last = change;
   return ok();

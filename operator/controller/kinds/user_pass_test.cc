@@ -178,6 +178,13 @@ TEST_F(UserPassTest, prefixes_limit_the_name_and_the_acls_of_a_user) {
   EXPECT_FALSE(kafka_.user("anna"));
 }
 
+TEST_F(UserPassTest, the_brokers_get_the_limit_of_the_namespace) {
+  admit("[shop], namespacePrefixes: [{namespace: '*', prefixes: [an], maxAcls: 7}]");
+  put("shop", Json::object());
+  pass();
+  EXPECT_EQ(kafka_.user("anna")->max_acls, 7);
+}
+
 TEST_F(UserPassTest, a_team_declares_only_its_own_groups) {
   const auto put_group = [&](const std::string& name_space, const std::string& group) {
     Json spec = Json::parse(R"({"clusterRef": {"name": "orders", "namespace": "default"}, "acls": [

@@ -41,7 +41,7 @@ spec:
     - ipBlock: {cidr: 10.0.0.0/8, except: [10.1.0.0/16]}
     ingress: {className: nginx, annotations: {a: b}}
     tlsRoute: {parentRefs: [{name: gateway, namespace: edge, sectionName: tls}]}
-  namespacePrefixes: [{namespace: "*", prefixes: ["{namespace}."]}]
+  namespacePrefixes: [{namespace: "*", prefixes: ["{namespace}."], maxAcls: 500}]
   config: {min.insync.replicas: 2, log.retention.hours: 72, compression.type: producer, unclean.leader.election.enable: false}
   resources: {requests: {cpu: 500m, memory: 1Gi}, limits: {memory: 2Gi}}
   rack: {topologyKey: topology.kubernetes.io/zone}
