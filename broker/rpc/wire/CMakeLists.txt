@@ -7,5 +7,7 @@ broker_library(rpc/wire COLD
   DEPS metadata tls
   LIBS rpc_admin_generated)
 
-set(timer_check _Z16grpc_timer_checkPN9grpc_core9TimestampE)  # see grpc_timers.cc
-target_link_options(broker_rpc_wire INTERFACE LINKER:--wrap=${timer_check},--undefined=__wrap_${timer_check})
+foreach(function _Z16grpc_timer_checkPN9grpc_core9TimestampE  # see grpc_timers.cc
+                 _Z28grpc_create_chttp2_transportRKN9grpc_core11ChannelArgsEP13grpc_endpointb)
+  target_link_options(broker_rpc_wire INTERFACE LINKER:--wrap=${function},--undefined=__wrap_${function})
+endforeach()

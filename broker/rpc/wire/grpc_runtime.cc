@@ -10,6 +10,7 @@
 #include <grpcpp/create_channel.h>
 #include <grpcpp/generic/generic_stub.h>
 
+#include "broker/base/log_writer.h"
 #include "broker/base/logger.h"
 
 namespace millrace::rpc {
@@ -34,6 +35,10 @@ void prepare_grpc() {
   std::call_once(once, [] {
     gpr_set_log_function([](gpr_log_func_args* line) {
       static const Logger log("grpc");
+      // gRPC aborts after this message. Its other errors, such as a failed handshake, also fail a call.
+      if (std::string_view(line->message).starts_with("assertion failed"))
+        LogWriter::say_last(std::string("gRPC: ") + line->file + ":" + std::to_string(line->line) + ": " +
+                            line->message);
       log.debug("message of gRPC", {{"message", std::string(line->message)}});
     });
     // Each queue polls the sockets of its own calls (rpc/queue_event_loop.h). gRPC reads this variable when it starts.

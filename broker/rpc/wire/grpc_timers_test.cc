@@ -1,15 +1,57 @@
+#include <atomic>
 #include <string>
 #include <thread>
 #include <vector>
 
+#include <grpcpp/alarm.h>
 #include <grpcpp/generic/async_generic_service.h>
 #include <grpcpp/grpcpp.h>
 #include <gtest/gtest.h>
 
 #include "broker/rpc/wire/grpc_runtime.h"
 
+// TestOnlySetGlobalHttp2TransportInitCallback() of gRPC, whose header is not installed.
+void call_in_new_transports(void (*callback)()) asm("_ZN9grpc_core43TestOnlySetGlobalHttp2TransportInitCallbackEPFvvE");
+
 namespace millrace::rpc {
 namespace {
+
+TEST(GrpcTimers, no_timer_expires_while_a_connection_is_constructed) {
+#ifdef MILLRACE_SANITIZED
+  GTEST_SKIP() << "builds with sanitizers use gRPC's shared library, whose calls the linker cannot redirect";
+#else
+  prepare_grpc();
+  static std::atomic<int> constructed = 0, interrupted = 0;
+  call_in_new_transports([] {
+    grpc::CompletionQueue queue;
+    grpc::Alarm alarm(&queue, gpr_time_from_millis(5, GPR_TIMESPAN), nullptr);
+    void* tag = nullptr;
+    bool has_expired = false;
+    queue.AsyncNext(&tag, &has_expired, gpr_time_from_millis(100, GPR_TIMESPAN));
+    interrupted += has_expired ? 1 : 0;
+    alarm.Cancel();
+    queue.Shutdown();
+    while (queue.Next(&tag, &has_expired)) {
+    }
+    ++constructed;
+  });
+  grpc::ServerBuilder builder;
+  grpc::CallbackGenericService service;
+  int port = 0;
+  builder.AddListeningPort("127.0.0.1:0", grpc::InsecureServerCredentials(), &port);
+  const auto server = builder.RegisterCallbackGenericService(&service).BuildAndStart();
+  ASSERT_NE(server, nullptr);
+  grpc::ChannelArguments arguments;
+  arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
+  EXPECT_TRUE(
+      grpc::CreateCustomChannel("127.0.0.1:" + std::to_string(port), grpc::InsecureChannelCredentials(), arguments)
+          ->WaitForConnected(gpr_time_from_seconds(60, GPR_TIMESPAN)));
+  server->Shutdown();
+  call_in_new_transports(nullptr);
+  EXPECT_GE(constructed, 2);
+  EXPECT_EQ(interrupted, 0);
+#endif
+}
 
 // With a millisecond for each ping, the usual delays of threads are like pauses of seconds in a broker.
 TEST(GrpcTimers, keepalive_timeouts_that_race_with_answers_do_not_crash_the_process) {
