@@ -105,9 +105,8 @@ class Chooser {
       if (acl.allows && acl.type == ResourceType::topic) own_permissions_.add(acl);
       if (!acl.allows) own_denials_.insert(normalized(acl));
     }
-    const std::set<Acl> whole(source.valid.begin(), source.valid.end());
     for (const Acl& acl : here.copied) {
-      if (!whole.contains(acl)) weight_of_parts_ += metadata::acl_weight(acl);
+      if (!whole_.contains(acl)) present_parts_ += metadata::acl_weight(acl);
     }
     all_copies_.insert(here.coming.begin(), here.coming.end());
     unexposed_ = all_copies_;
@@ -134,7 +133,7 @@ class Chooser {
     }
     parts_left_ = here_.room;
     for (const Acl& acl : wide_denials_) {
-      if (!narrow(acl, all_copies_, /*is_created=*/true) && limits_own_permission(acl)) choose(acl, true);
+      if (!narrow(acl, all_copies_, /*is_created=*/true)) choose(acl, true);
     }
     keep_copied_parts();
     for (const Acl& acl : here_.copied) {
@@ -212,7 +211,7 @@ class Chooser {
     for (const Resources* const others : limited) {
       if (!narrow(acl, others->literals, /*is_created=*/true) ||
           !narrow(acl, others->prefixes, /*is_created=*/true, /*are_prefixes=*/true))
-        missing_denials_.add(acl);
+        choose(acl, true);
     }
   }
 
@@ -241,6 +240,18 @@ class Chooser {
     return acl.type == ResourceType::group ? !spec_.groups.has_all_with(stem_of(acl)) : stem_of(acl).empty();
   }
 
+  // A new part displaces no copied one. But copied ones need room too, because a source can turn its ACLs into parts.
+  bool reserve_room(const Acl& part, bool is_created) {
+    constexpr size_t kPartsMax = metadata::kMirroredAccessMax / 2;
+    const bool is_new = !here_.copied.contains(part);
+    if (whole_.contains(part) || (is_new && !is_created)) return true;
+    const size_t weight = metadata::acl_weight(part);
+    if (chosen_parts_ + weight > kPartsMax || (is_new && present_parts_ + weight > kPartsMax)) return false;
+    chosen_parts_ += weight;
+    if (is_new) present_parts_ += weight;
+    return true;
+  }
+
   // Returns false if there is no room for all parts.
   bool narrow(const Acl& pattern, const Names& names, bool is_created, bool are_prefixes = false) {
     for (auto at = names.lower_bound(stem_of(pattern)); at != names.end() && covers(pattern, *at); ++at) {
@@ -248,16 +259,13 @@ class Chooser {
       Acl part = pattern;
       part.is_prefix = are_prefixes;
       part.name = *at;
-      const bool is_new = is_created && !here_.copied.contains(part) && !chosen_.contains(part);
-      const size_t weight = is_new ? metadata::acl_weight(part) : 0;
-      if ((!chosen_.contains(part) && parts_left_ == 0) ||
-          (is_new && weight_of_parts_ + weight > metadata::kMirroredAccessMax / 2)) {
+      if (!chosen_.contains(part) && (parts_left_ == 0 || !reserve_room(part, is_created))) {
         unfinished_.insert(normalized(pattern));
-        note_lack_of_room();
+        choice_.problem = "a pattern of " + pattern.principal + " on " + pattern.name +
+                          " is not narrowed for all topics, because the room for narrowed ACLs is used up";
         return false;
       }
       if (!chosen_.contains(part)) --parts_left_;
-      weight_of_parts_ += weight;
       choose(part, is_created);
       if (is_created && pattern.allows) choice_.narrowed.insert(*at);
     }
@@ -268,18 +276,16 @@ class Chooser {
   void keep_copied_parts() {
     if (unfinished_.empty()) return;
     for (const Acl& acl : here_.copied) {
-      if (is_among(acl, unfinished_) && (!acl.allows || !invalid_denials_.has(acl))) choose(acl, false);
+      const bool is_kept = is_among(acl, unfinished_) && (!acl.allows || !invalid_denials_.has(acl));
+      if (is_kept && !chosen_.contains(acl) && reserve_room(acl, false)) choose(acl, false);
     }
     unfinished_.clear();
   }
 
   // The mirror cannot remove a permission that was set here, as it does with those that it has copied.
-  bool limits_own_permission(const Acl& denial) const {
-    return !is_among(normalized(denial), own_denials_) && own_permissions_.has(denial);
-  }
-
   void note_exposed(const Acl& denial) {
-    if (!covers_one(denial, unexposed_) || !limits_own_permission(denial)) return;
+    if (!covers_one(denial, unexposed_) || is_among(normalized(denial), own_denials_) || !own_permissions_.has(denial))
+      return;
     for (auto at = unexposed_.lower_bound(stem_of(denial)); at != unexposed_.end() && covers(denial, *at);) {
       choice_.exposed.insert(*at);
       at = unexposed_.erase(at);
@@ -288,8 +294,7 @@ class Chooser {
 
   void note_lack_of_room() {
     choice_.problem = "some are left out, because there is room for only " + std::to_string(here_.room) +
-                      " ACLs with 2 MiB of names, half of them for narrowed patterns; revoke permissions in both "
-                      "clusters until that is corrected";
+                      " ACLs with 2 MiB of names; revoke permissions in both clusters until that is corrected";
   }
 
   // What has been copied keeps its place, so that one team's new ACLs do not displace those of another.
@@ -326,6 +331,7 @@ class Chooser {
   const Spec& spec_;
   const SourceAcls& source_;
   const AccessHere& here_;
+  const std::set<Acl> whole_{source_.valid.begin(), source_.valid.end()};
   Overlaps invalid_denials_;
   std::set<Acl> denials_;       // of the source, normalized
   Names principals_;            // that have ACLs on the selected topics
@@ -341,7 +347,8 @@ class Chooser {
   Overlaps missing_denials_;       // that limit a permission, and have no room
   std::vector<Acl> wide_denials_;  // of topics
   size_t parts_left_ = 0;          // that narrow() may add
-  size_t weight_of_parts_ = 0;     // that are copied or will be
+  size_t present_parts_ = 0;       // the weight of those that are copied or new
+  size_t chosen_parts_ = 0;        // the weight of those that will exist
   std::set<Acl> unfinished_;       // the patterns that it has cut short, normalized
   AclChoice choice_;
 };

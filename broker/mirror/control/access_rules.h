@@ -18,7 +18,7 @@
 // - A copied DENY stays while it covers a promoted topic, or limits a copied ALLOW on the trash. If the source also
 //   copies this cluster, it stays while it covers any own topic.
 // - The parts of narrowed patterns take at most half of a mirror's room, because a team can multiply them by creating
-//   topics. A DENY whose parts have no room is copied whole if it limits a permission that was set here.
+//   topics. A DENY whose parts have no room is copied whole.
 // - No fault of one ACL, and no limit, keeps the revocation of a copied ALLOW from being copied. New ACLs never
 // displace copied ones. The controller adds two rules (metadata::FollowAcls). A copied ALLOW that was deleted here is
 // not created again. Only a source that is an administrator of this cluster can remove the ACLs that were set here.
