@@ -189,6 +189,14 @@ class Access(PairTest):
         time.sleep(20)
         self.assertEqual(principals(east), set())
 
+    def test_a_topic_that_is_created_in_the_standby_does_not_make_the_primary_follow_it(self) -> None:
+        east, west, _, back = self.pair("--acls", east=secured(), west=secured())
+        allow(west, acl("ann", "READ", "TOPIC", self.name))
+        stray = west.create(f"{self.name}-stray")
+        wait(lambda: "created in this cluster's standby" in str(back("status")), "the primary reports the topic")
+        self.assertNotIn(stray, east.topics())
+        self.assertEqual(principals(east), set())
+
     def test_a_permission_that_the_new_primary_revokes_stays_revoked(self) -> None:
         east, west, forth, back = self.pair("--acls", east=secured(), west=secured())
         allow(east, acl("ann", "READ", "TOPIC", self.name))

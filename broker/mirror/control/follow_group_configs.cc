@@ -101,7 +101,7 @@ Task<Status> follow_group_configs(Watch& watch, Source& source) {
     CO_TRY_ASSIGN(const protocol::DescribeConfigsResponse response, co_await source.call(Source::kAnyBroker, request));
     if (!has_role(metadata::MirrorRole::copy)) break;
     const metadata::ImagePointer image = context.image();
-    const bool is_partly_promoted = has_role(metadata::MirrorRole::none);
+    const bool is_partly_promoted = has_role(metadata::MirrorRole::none) || watch.is_copied_by_source;
     AlterConfigs command;
     std::map<std::string, ConfigValues> read;
     for (const auto& told : response.results) {

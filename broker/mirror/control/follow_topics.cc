@@ -198,12 +198,27 @@ Task<Status> consider_mirrors_of_source(Watch& watch, Source& source, Plan& resu
           "both clusters have this topic, and neither copies it; delete the outdated one, or exclude it from the "
           "mirror";
   }
+  // With its first copy, a primary would begin to follow the ACLs of its standby, where any team can create a topic.
+  const metadata::ImagePointer image = watch.context.image();
+  bool has_copies = false, has_standby = watch.is_copied_by_source;
+  for (const MirroredTopic* const entry : topics_of(*image, watch.name)) {
+    if (image->find_topic(entry->id) == nullptr) continue;
+    has_copies = has_copies || entry->role() == metadata::MirrorRole::copy;
+    has_standby = has_standby || entry->is_followed || entry->stage == Stage::read_only;
+  }
+  const Spec& spec = source.access().spec;
+  const bool stays_primary = (spec.copies_acls || spec.copies_quotas) && has_standby && !has_copies;
   std::erase_if(result.commands, [&](const FollowTopic& one) {
     if (!one.id.is_zero()) return false;
     const bool has_saved_records = acl::topic_of_saved(one.name).has_value();
     if (result.is_finished && !is_copy_there(one.name) && !has_saved_records)
       result.skipped[one.name] = "only the source has it, because the mirror was promoted before it found this topic";
-    return result.is_finished || is_copy_there(one.name);
+    if (result.is_finished || is_copy_there(one.name)) return true;
+    if (stays_primary && !has_saved_records)
+      result.skipped[one.name] =
+          "it was created in this cluster's standby, and a primary that copied it would follow the standby's ACLs and "
+          "quotas; delete it there, and create it here";
+    return stays_primary;
   });
   co_return ok();
 }
