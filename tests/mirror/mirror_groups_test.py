@@ -193,7 +193,7 @@ class Access(PairTest):
         east, west, _, back = self.pair("--acls", east=secured(), west=secured())
         allow(west, acl("ann", "READ", "TOPIC", self.name))
         stray = west.create(f"{self.name}-stray")
-        wait(lambda: "created in this cluster's standby" in str(back("status")), "the primary reports the topic")
+        wait(lambda: "the source is this cluster's standby" in str(back("status")), "the primary reports the topic")
         self.assertNotIn(stray, east.topics())
         self.assertEqual(principals(east), set())
 

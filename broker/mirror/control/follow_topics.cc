@@ -200,14 +200,13 @@ Task<Status> consider_mirrors_of_source(Watch& watch, Source& source, Plan& resu
   }
   // With its first copy, a primary would begin to follow the ACLs of its standby, where any team can create a topic.
   const metadata::ImagePointer image = watch.context.image();
-  bool has_copies = false, has_standby = watch.is_copied_by_source;
-  for (const MirroredTopic* const entry : topics_of(*image, watch.name)) {
-    if (image->find_topic(entry->id) == nullptr) continue;
-    has_copies = has_copies || entry->role() == metadata::MirrorRole::copy;
-    has_standby = has_standby || entry->is_followed || entry->stage == Stage::read_only;
-  }
   const Spec& spec = source.access().spec;
-  const bool stays_primary = (spec.copies_acls || spec.copies_quotas) && has_standby && !has_copies;
+  const auto is_copy_here = [&](const MirroredTopic* entry) {
+    return entry->role() == metadata::MirrorRole::copy && image->find_topic(entry->id) != nullptr;
+  };
+  const bool stays_primary =
+      (spec.copies_acls || spec.copies_quotas) && std::ranges::none_of(topics_of(*image, watch.name), is_copy_here) &&
+      std::ranges::any_of(told, [&](const auto& one) { return is_copy_there(one.first) && spec.has_topic(one.first); });
   std::erase_if(result.commands, [&](const FollowTopic& one) {
     if (!one.id.is_zero()) return false;
     const bool has_saved_records = acl::topic_of_saved(one.name).has_value();
@@ -216,8 +215,8 @@ Task<Status> consider_mirrors_of_source(Watch& watch, Source& source, Plan& resu
     if (result.is_finished || is_copy_there(one.name)) return true;
     if (stays_primary && !has_saved_records)
       result.skipped[one.name] =
-          "it was created in this cluster's standby, and a primary that copied it would follow the standby's ACLs and "
-          "quotas; delete it there, and create it here";
+          "the source is this cluster's standby, because it copies topics from here, and a primary does not copy the "
+          "topics of its standby while its mirror has --acls or --quotas";
     return stays_primary;
   });
   co_return ok();
