@@ -136,13 +136,7 @@ class Chooser {
       if (!narrow(acl, all_copies_, /*is_created=*/true)) choose(acl, true);
     }
     keep_copied_parts();
-    for (const Acl& acl : here_.copied) {
-      const bool is_denial = !acl.allows && acl.type == ResourceType::topic && !here_.deleted.contains(acl);
-      const Names& guarded = here_.is_copied_by_source ? here_.own_topics : here_.promoted;
-      if (!is_denial || !(covers_one(acl, guarded) || (covers_trash(acl) && permissions_on_trash_.has(acl)))) continue;
-      choose(acl, false);
-      if (!is_among(acl, denials_)) choice_.lifted.push_back(acl);
-    }
+    keep_guarding_denials();
     fit_into_room();
     return std::move(choice_);
   }
@@ -204,7 +198,8 @@ class Chooser {
     const auto needs_all = [&](const Resources* others) {
       return others->include(acl) || (!is_pattern(acl) && others->literals.contains(acl.name));
     };
-    const bool is_whole = here_.copied.contains(acl) || !may_cover_own(acl) || std::ranges::any_of(limited, needs_all);
+    const bool is_whole = here_.is_source_administrator || here_.copied.contains(acl) || !may_cover_own(acl) ||
+                          std::ranges::any_of(limited, needs_all);
     choose(acl, is_whole);
     if (is_whole || !is_pattern(acl)) return;
     if (acl.type == ResourceType::topic) wide_denials_.push_back(acl);
@@ -280,6 +275,33 @@ class Chooser {
       if (is_kept && !chosen_.contains(acl) && reserve_room(acl, false)) choose(acl, false);
     }
     unfinished_.clear();
+  }
+
+  // A team can make and lift denials without end, so each topic gets its first one before any topic gets its second.
+  void keep_guarding_denials() {
+    constexpr size_t kWeightMax = metadata::kMirroredAccessMax / 10;
+    const Names& guarded = here_.is_copied_by_source ? here_.own_topics : here_.promoted;
+    std::map<std::string_view, size_t> weights;
+    std::multimap<size_t, const Acl*> by_turn;
+    for (const Acl& acl : here_.copied) {
+      if (acl.allows || acl.type != ResourceType::topic || here_.deleted.contains(acl) || chosen_.contains(acl))
+        continue;
+      const bool is_guard = covers_one(acl, guarded);
+      if (!is_guard && !(covers_trash(acl) && permissions_on_trash_.has(acl))) continue;
+      const std::string& topic = *(is_guard ? guarded : here_.trashed).lower_bound(stem_of(acl));
+      by_turn.emplace(weights[topic] += metadata::acl_weight(acl), &acl);
+    }
+    size_t weight = 0;
+    for (const auto& [turn, acl] : by_turn) {
+      weight += metadata::acl_weight(*acl);
+      if (weight > kWeightMax) {
+        choice_.problem = "a deny rule of " + acl->principal + " on " + acl->name +
+                          " is removed, because the source has lifted more than the mirror can keep";
+        return;
+      }
+      choose(*acl, false);
+      if (!is_among(*acl, denials_)) choice_.lifted.push_back(*acl);
+    }
   }
 
   // The mirror cannot remove a permission that was set here, as it does with those that it has copied.

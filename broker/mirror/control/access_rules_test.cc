@@ -201,6 +201,22 @@ TEST_F(AccessRules, no_sequence_of_a_teams_changes_keeps_the_acls_of_others_out)
   EXPECT_EQ(std::ranges::count(choice.created, denial), 1);
 }
 
+TEST_F(AccessRules, lifted_denials_neither_fill_the_mirror_nor_displace_those_of_other_topics) {
+  here_.own_topics = here_.promoted = {"shop.old", "shopping"};
+  here_.copied = {deny("bob", "shopping"), deny("carl", "shopping")};
+  for (int i = 0; i < 3'000; ++i) here_.copied.insert(deny("a" + std::to_string(i), "shop.old"));
+  const AclChoice choice = choose({});
+  EXPECT_EQ(choice.kept.size(), 1'000U);
+  EXPECT_EQ(std::ranges::count(choice.kept, "shopping", &Acl::name), 2);
+  EXPECT_THAT(choice.problem, HasSubstr("on shop.old is removed"));
+}
+
+TEST_F(AccessRules, a_topic_of_the_standby_does_not_narrow_the_denials_of_its_primary) {
+  here_.own_topics = {"shop.stray"};
+  here_.is_source_administrator = true;
+  EXPECT_THAT(choose({{deny("Group:interns", "*")}}).created, UnorderedElementsAre(deny("Group:interns", "*")));
+}
+
 TEST_F(AccessRules, long_names_use_up_the_room_without_delaying_a_revocation) {
   SourceAcls source{{allow("bob", "orders")}};
   for (int i = 0; i < 4000; ++i)

@@ -121,6 +121,7 @@ AccessHere access_here(const Watch& watch, const Spec& spec, const metadata::Clu
   }
   here.coming = names_to_guard(watch, image, mirror, here.own_topics);
   here.is_copied_by_source = watch.is_copied_by_source;
+  here.is_source_administrator = watch.is_source_administrator || has_yielded(image, mirror.name);
   size_t others = 0;
   if (image.acls) {
     for (const auto& each : image.acls->all) {
