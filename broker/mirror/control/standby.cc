@@ -248,7 +248,12 @@ Task<Result<std::vector<Response::MirrorStatus>>> mirrors_at_source(Watch& watch
   const Status listed = check_code(response.error_code, "listing the source's mirrors", response.error_message);
   if (!listed && listed.error().code != Errc::permission_denied) co_return listed.error();
   const metadata::ImagePointer image = watch.context.image();
-  std::erase_if(response.mirrors, [&](const auto& one) { return one.source_cluster_id != image->cluster_id; });
+  // A tenant's mirror does not make the source a standby of this cluster.
+  std::erase_if(response.mirrors, [&](const Response::MirrorStatus& one) {
+    const bool is_of_tenant =
+        std::ranges::any_of(one.properties, [](const auto& each) { return each.name == keys::kTenantPrefixes; });
+    return one.source_cluster_id != image->cluster_id || (is_of_tenant && !source.access().spec.tenant_prefixes);
+  });
   co_return std::move(response.mirrors);
 }
 
