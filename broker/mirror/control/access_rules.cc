@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <tuple>
 
 #include "broker/metadata/config/schemas_config.h"
@@ -34,13 +35,19 @@ Acl normalized(Acl acl) {
   return acl;
 }
 
-// Whether the normalized ACLs have this one, or a prefix that covers it and is otherwise the same.
-bool is_among(Acl acl, const std::set<Acl>& acls) {
-  if (acls.contains(acl)) return true;
-  acl.is_prefix = true;
+// Finds this ACL among the normalized ones, or a prefix that covers it and is otherwise the same.
+std::optional<Acl> find_among(Acl acl, const std::set<Acl>& acls) {
+  if (!acls.contains(acl)) acl.is_prefix = true;
   while (!acls.contains(acl) && !acl.name.empty()) acl.name.pop_back();
-  return acls.contains(acl);
+  if (!acls.contains(acl)) return std::nullopt;
+  if (acl.name.empty()) {
+    acl.is_prefix = false;
+    acl.name = "*";
+  }
+  return acl;
 }
+
+bool is_among(Acl acl, const std::set<Acl>& acls) { return find_among(std::move(acl), acls).has_value(); }
 
 // The members of a group are unknown, so its ACLs may concern any user.
 bool may_concern_anyone(const Acl& acl) {
@@ -277,30 +284,51 @@ class Chooser {
     unfinished_.clear();
   }
 
-  // A team can make and lift denials without end, so each topic gets its first one before any topic gets its second.
+  // What must stay of a copied denial: one ACL for each topic that it guards, or the pattern if those are too many.
+  std::vector<Acl> guards_of(const Acl& denial) const {
+    constexpr size_t kTopicsMax = 100;
+    std::vector<Acl> guards;
+    const Names& guarded = here_.is_copied_by_source ? here_.own_topics : here_.promoted;
+    for (const Names* const names : {&guarded, &here_.trashed}) {
+      if (names != &guarded && !permissions_on_trash_.has(denial)) break;
+      for (auto at = names->lower_bound(stem_of(denial)); at != names->end() && covers(denial, *at); ++at) {
+        if (guards.size() == kTopicsMax || all_copies_.empty()) return {denial};  // Without copies, it creates nothing.
+        Acl& part = guards.emplace_back(denial);
+        part.is_prefix = false;
+        part.name = *at;
+      }
+    }
+    return guards;
+  }
+
+  // A team can make and lift denials without end, so each name gets its first one before any name gets its second.
   void keep_guarding_denials() {
     constexpr size_t kWeightMax = metadata::kMirroredAccessMax / 10;
-    const Names& guarded = here_.is_copied_by_source ? here_.own_topics : here_.promoted;
-    std::map<std::string_view, size_t> weights;
-    std::multimap<size_t, const Acl*> by_turn;
+    std::set<Acl> lifted;
     for (const Acl& acl : here_.copied) {
       if (acl.allows || acl.type != ResourceType::topic || here_.deleted.contains(acl) || chosen_.contains(acl))
         continue;
-      const bool is_guard = covers_one(acl, guarded);
-      if (!is_guard && !(covers_trash(acl) && permissions_on_trash_.has(acl))) continue;
-      const std::string& topic = *(is_guard ? guarded : here_.trashed).lower_bound(stem_of(acl));
-      by_turn.emplace(weights[topic] += metadata::acl_weight(acl), &acl);
+      const std::vector<Acl> guards = guards_of(acl);
+      if (const std::optional<Acl> live = find_among(normalized(acl), denials_); live && !guards.empty()) {
+        const bool has_room = reserve_room(acl, false);
+        choose(has_room ? acl : *live, !has_room);
+      } else {
+        lifted.insert(guards.begin(), guards.end());
+      }
     }
+    std::map<std::string_view, size_t> weights;
+    std::multimap<size_t, const Acl*> by_turn;
+    for (const Acl& acl : lifted) by_turn.emplace(weights[acl.name] += metadata::acl_weight(acl), &acl);
     size_t weight = 0;
     for (const auto& [turn, acl] : by_turn) {
       weight += metadata::acl_weight(*acl);
       if (weight > kWeightMax) {
-        choice_.problem = "a deny rule of " + acl->principal + " on " + acl->name +
-                          " is removed, because the source has lifted more than the mirror can keep";
+        choice_.problem = "the mirror has no room to keep all deny rules that the source has lifted, such as that of " +
+                          acl->principal + " on " + acl->name;
         return;
       }
-      choose(*acl, false);
-      if (!is_among(*acl, denials_)) choice_.lifted.push_back(*acl);
+      choose(*acl, !here_.copied.contains(*acl));
+      if (!here_.deleted.contains(*acl)) choice_.lifted.push_back(*acl);
     }
   }
 

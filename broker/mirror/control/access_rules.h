@@ -15,9 +15,9 @@
 // - An ALLOW comes with every DENY that overlaps it. If such a DENY cannot be copied, the ALLOW is removed.
 // - No new DENY covers what this cluster owns, except where a copied ALLOW does. A pattern that would is narrowed to
 //   the copies and to the ALLOWs that it limits. This does not apply between a primary and its standby.
-// - A copied DENY stays while it covers a promoted topic, or limits a copied ALLOW on the trash. If the source also
-//   copies this cluster, it stays while it covers any own topic. There is room for 1,000 of these, which the topics
-//   share equally.
+// - A copied DENY stays on promoted topics, and where it limits a copied ALLOW on the trash. If the source also copies
+//   this cluster, it stays on all own topics. There is room for 1,000 that the source has lifted, which the topics
+//   share equally. A lifted pattern is narrowed to those topics, unless it covers more than 100 of them.
 // - The parts of narrowed patterns take at most half of a mirror's room, because a team can multiply them by creating
 //   topics. A DENY whose parts have no room is copied whole.
 // - No fault of one ACL, and no limit, keeps the revocation of a copied ALLOW from being copied. New ACLs never

@@ -208,7 +208,30 @@ TEST_F(AccessRules, lifted_denials_neither_fill_the_mirror_nor_displace_those_of
   const AclChoice choice = choose({});
   EXPECT_EQ(choice.kept.size(), 1'000U);
   EXPECT_EQ(std::ranges::count(choice.kept, "shopping", &Acl::name), 2);
-  EXPECT_THAT(choice.problem, HasSubstr("on shop.old is removed"));
+  EXPECT_THAT(choice.problem, HasSubstr("on shop.old"));
+}
+
+TEST_F(AccessRules, a_lifted_pattern_stays_only_on_the_promoted_topics_and_no_team_displaces_it_there) {
+  here_.own_topics = here_.promoted = {"shop.acme", "shop.pay"};
+  here_.copied = {deny("zoe", "sh>")};
+  EXPECT_THAT(choose({}).created, UnorderedElementsAre(deny("zoe", "shop.acme"), deny("zoe", "shop.pay")));
+  EXPECT_THAT(choose({}).kept, IsEmpty());
+  for (int i = 0; i < 3'000; ++i) here_.copied.insert(deny("acme" + std::to_string(i), "shop.acme"));
+  EXPECT_THAT(choose({}).created, UnorderedElementsAre(deny("zoe", "shop.pay")));
+}
+
+TEST_F(AccessRules, a_denial_that_the_source_still_has_stays_on_any_number_of_promoted_topics) {
+  for (const int topics : {1'500, 6'000}) {
+    for (int i = 0; i < topics; ++i) {
+      here_.copied.insert(deny("eve", *here_.promoted.insert("shop." + std::to_string(i)).first));
+    }
+    here_.own_topics = here_.promoted;
+    AclChoice choice = choose({{deny("eve", "*")}});
+    const bool is_whole = std::ranges::count(choice.created, deny("eve", "*")) == 1;
+    std::erase_if(choice.kept, [&](const Acl& acl) { return !here_.copied.contains(acl); });
+    EXPECT_EQ(is_whole, topics == 6'000);
+    EXPECT_TRUE(is_whole || choice.kept.size() == here_.copied.size());
+  }
 }
 
 TEST_F(AccessRules, a_topic_of_the_standby_does_not_narrow_the_denials_of_its_primary) {
