@@ -147,6 +147,7 @@ Result<std::optional<TopicStep>> step_for(const metadata::ClusterImage& image, c
   const MirroredTopic* const entry = find_mirrored(image, told.topic_id);
   const auto message = static_cast<Message>(told.message);
   if (topic == nullptr || metadata::is_internal_topic(topic->name)) return nothing;
+  if (!told.name.empty() && told.name != topic->name) return nothing;  // A tenant's source can choose any ID.
   const metadata::MirrorRole role = mirror_role(image, topic->id);
   const bool is_own = role == metadata::MirrorRole::read_only &&
                       find_mirror(image, entry->mirror)->source_cluster == request.cluster_id;
@@ -213,6 +214,7 @@ Task<Result<Response>> tell_source(Watch& watch, Source& source, Message message
     if (!is_due(*image, *entry, message)) continue;
     Request::TopicHandOver& one = request.hand_overs.emplace_back();
     one.topic_id = entry->source_id;
+    one.name = entry->name;
     one.message = static_cast<int8_t>(message);
     if (message != Message::refuse_writes) acknowledged.push_back({*entry, with_message(*entry, Message::none)});
     if (const SourceTopic* const seen = view == nullptr ? nullptr : view->find(entry->name, entry->source_id))

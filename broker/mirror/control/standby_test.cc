@@ -125,6 +125,12 @@ class HandOverDecisions : public ControlTest {
   Request::TopicHandOver told_;
 };
 
+TEST_F(HandOverDecisions, a_topic_with_the_same_id_and_another_name_is_left_alone) {
+  told_.name = "of-a-tenant";
+  EXPECT_TRUE(ignores(Message::refuse_writes));
+  EXPECT_TRUE(ignores(Message::follow));
+}
+
 TEST_F(HandOverDecisions, a_topic_is_read_only_until_the_same_standby_takes_that_back) {
   EXPECT_TRUE(ignores(Message::accept_writes));
   MirroredTopic entry = after(Message::refuse_writes);
