@@ -35,6 +35,12 @@ Acl normalized(Acl acl) {
   return acl;
 }
 
+Acl without_name(Acl acl) {
+  acl.is_prefix = false;
+  acl.name.clear();
+  return acl;
+}
+
 // Finds this ACL among the normalized ones, or a prefix that covers it and is otherwise the same.
 std::optional<Acl> find_among(Acl acl, const std::set<Acl>& acls) {
   if (!acls.contains(acl)) acl.is_prefix = true;
@@ -115,6 +121,17 @@ class Chooser {
     for (const Acl& acl : here.copied) {
       if (!whole_.contains(acl)) present_parts_ += metadata::acl_weight(acl);
     }
+    for (const Acl& acl : here.deleted) {
+      if (acl.allows && !whole_.contains(acl)) deleted_parts_[without_name(acl)].insert(acl.name);
+    }
+    // The topics that a primary and its standby select belong to both, whichever of them a team has created them in.
+    for (const std::string& name : here.own_topics) {
+      std::string_view original = name;
+      while (const auto from = acl::topic_of_saved(original)) original = *from;
+      if (here.is_source_administrator && spec.has_topic(original)) continue;
+      private_topics_.insert(name);
+      has_other_teams_ = has_other_teams_ || !here.promoted.contains(name);
+    }
     all_copies_.insert(here.coming.begin(), here.coming.end());
     unexposed_ = all_copies_;
   }
@@ -170,6 +187,14 @@ class Chooser {
                         " is narrowed or left out, because it covers the deleted topic " +
                         *here_.trashed.lower_bound(stem_of(acl)) + "; remove that with `millrace topic purge`";
       withheld_.push_back(acl);
+    }
+    const auto deleted = deleted_parts_.find(without_name(acl));
+    if (!is_too_wide && !here_.copied.contains(acl) && deleted != deleted_parts_.end() &&
+        covers_one(acl, deleted->second)) {
+      choice_.problem = "a permission of " + acl.principal + " is not copied whole, because its part for " +
+                        *deleted->second.lower_bound(stem_of(acl)) + " was deleted here";
+      unfinished_.insert(normalized(acl));
+      return choose(acl, false);
     }
     choose(acl, !is_too_wide);
     if (!is_too_wide || !is_pattern(acl) || here_.copied.contains(acl)) return;
@@ -235,10 +260,10 @@ class Chooser {
       for (auto from = acl::topic_of_saved(acl.name); from && !acl.is_prefix; from = acl::topic_of_saved(*from)) {
         if (here_.own_topics.contains(*from) && !here_.promoted.contains(*from)) return true;
       }
-      return covers_one(acl, here_.own_topics);
+      return covers_one(acl, covers_one(acl, here_.copies) ? private_topics_ : here_.own_topics);
     }
     // The controller knows neither the groups nor the transactional IDs that belong to this cluster's own topics.
-    if (!is_pattern(acl) || here_.own_topics.size() <= here_.promoted.size()) return false;
+    if (!is_pattern(acl) || !has_other_teams_) return false;
     return acl.type == ResourceType::group ? !spec_.groups.has_all_with(stem_of(acl)) : stem_of(acl).empty();
   }
 
@@ -309,7 +334,9 @@ class Chooser {
       if (acl.allows || acl.type != ResourceType::topic || here_.deleted.contains(acl) || chosen_.contains(acl))
         continue;
       const std::vector<Acl> guards = guards_of(acl);
-      if (const std::optional<Acl> live = find_among(normalized(acl), denials_); live && !guards.empty()) {
+      const bool is_on_own = !is_pattern(acl) && (here_.own_topics.contains(acl.name) || covers_trash(acl));
+      const std::optional<Acl> live = find_among(normalized(acl), denials_);
+      if (live && (is_on_own || !guards.empty())) {
         const bool has_room = reserve_room(acl, false);
         choose(has_room ? acl : *live, !has_room);
       } else {
@@ -382,6 +409,9 @@ class Chooser {
   const SourceAcls& source_;
   const AccessHere& here_;
   const std::set<Acl> whole_{source_.valid.begin(), source_.valid.end()};
+  Names private_topics_;                // the own ones that the source's patterns must not reach
+  bool has_other_teams_ = false;        // some of those were never copies
+  std::map<Acl, Names> deleted_parts_;  // of permissions, by the ACL without its name
   Overlaps invalid_denials_;
   std::set<Acl> denials_;       // of the source, normalized
   Names principals_;            // that have ACLs on the selected topics

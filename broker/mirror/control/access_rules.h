@@ -9,7 +9,7 @@
 
 // Chooses the ACLs of the source that a mirror copies. Pure. They must not reach the resources of other teams:
 // - No new ALLOW covers a topic that this cluster owns, even in the trash. A pattern that would is copied as one ACL
-//   for each copy.
+//   for each copy. A standby does not narrow a pattern for the topics that its mirror selects.
 // - If this cluster has topics of its own, no new ALLOW covers groups that the mirror does not select, or all
 //   transactional IDs.
 // - An ALLOW comes with every DENY that overlaps it. If such a DENY cannot be copied, the ALLOW is removed.

@@ -234,10 +234,33 @@ TEST_F(AccessRules, a_denial_that_the_source_still_has_stays_on_any_number_of_pr
   }
 }
 
-TEST_F(AccessRules, a_topic_of_the_standby_does_not_narrow_the_denials_of_its_primary) {
-  here_.own_topics = {"shop.stray"};
+TEST_F(AccessRules, a_standby_narrows_only_permissions_and_only_for_topics_that_it_does_not_select) {
+  here_.own_topics = {"shop.stray", "shop.stray.diverged.1"};
   here_.is_source_administrator = true;
-  EXPECT_THAT(choose({{deny("Group:interns", "*")}}).created, UnorderedElementsAre(deny("Group:interns", "*")));
+  const SourceAcls source{{allow("ann", "*"), deny("bob", "*"), allow("carl", "shop.stray")}};
+  EXPECT_THAT(choose(source).created, UnorderedElementsAre(allow("ann", "*"), deny("bob", "*")));
+  here_.own_topics.insert("private");
+  EXPECT_THAT(choose(source).created,
+              UnorderedElementsAre(allow("ann", "orders"), allow("ann", "shop"), deny("bob", "*")));
+}
+
+TEST_F(AccessRules, a_denial_of_the_source_stays_on_a_copy_that_is_deleted_and_undeleted) {
+  here_.own_topics = {"private"};
+  here_.copies = {"orders"};
+  here_.trashed = {"shop"};
+  here_.copied = {deny("bob", "shop")};
+  EXPECT_THAT(choose({{deny("bob", "*")}}).kept, testing::Contains(deny("bob", "shop")));
+  here_.own_topics.merge(here_.trashed);
+  EXPECT_THAT(choose({{deny("bob", "*")}}).kept, testing::Contains(deny("bob", "shop")));
+}
+
+TEST_F(AccessRules, a_part_that_was_deleted_here_does_not_return_with_the_whole_pattern) {
+  here_.copied = {allow("ann", "orders"), allow("ann", "shop")};
+  here_.deleted = {allow("ann", "shop")};
+  const AclChoice choice = choose({{allow("ann", "*")}});
+  EXPECT_THAT(choice.created, IsEmpty());
+  EXPECT_THAT(choice.kept, testing::IsSupersetOf(here_.copied));
+  EXPECT_THAT(choice.problem, HasSubstr("its part for shop was deleted here"));
 }
 
 TEST_F(AccessRules, long_names_use_up_the_room_without_delaying_a_revocation) {
