@@ -56,6 +56,12 @@ MirroredTopic with_message(MirroredTopic entry, Message message) {
   return entry;
 }
 
+// A tenant's source can choose any topic ID, so the name must match too.
+const metadata::TopicImage* topic_of(const metadata::ClusterImage& image, const Request::TopicHandOver& told) {
+  const metadata::TopicImage* const topic = image.find_topic(told.topic_id);
+  return topic != nullptr && (told.name.empty() || told.name == topic->name) ? topic : nullptr;
+}
+
 // Prefers the mirror that has had the topics, and then one that selects them. A tenant's source can claim any cluster
 // ID, so a tenant's mirror gets no new topics from an administrator's standby, and none at all once it is released.
 const Mirror* find_mirror_back(const metadata::ClusterImage& image, const Request& request) {
@@ -67,20 +73,22 @@ const Mirror* find_mirror_back(const metadata::ClusterImage& image, const Reques
     const Mirror& mirror = *each.second;
     const Result<Spec> spec = Spec::parse(mirror.properties);
     if (mirror.source_cluster != request.cluster_id || !spec) continue;
-    bool had_one = false, sees_all = true;
+    bool had_one = false, sees_all = true, selects_one = false, selects_all = true;
     for (const Request::TopicHandOver& one : request.hand_overs) {
-      const metadata::TopicImage* const topic = image.find_topic(one.topic_id);
+      const metadata::TopicImage* const topic = topic_of(image, one);
       const MirroredTopic* const entry = find_mirrored(image, one.topic_id);
       had_one = had_one || (entry != nullptr && entry->mirror == mirror.name);
-      sees_all = sees_all && (topic == nullptr || spec->may_see(topic->name));
+      if (topic == nullptr) continue;
+      sees_all = sees_all && spec->may_see(topic->name);
+      const bool selects = spec->has_topic(topic->name);
+      selects_one = selects_one || selects;
+      selects_all = selects_all && selects;
     }
     const bool is_released = mirror.is_paused && mirror.owner.empty();
     if (spec->tenant_prefixes && (is_released || (!is_from_tenant && !had_one))) continue;
-    const bool selects_all = std::ranges::all_of(request.hand_overs, [&](const Request::TopicHandOver& one) {
-      const metadata::TopicImage* const topic = image.find_topic(one.topic_id);
-      return topic == nullptr || spec->has_topic(topic->name);
-    });
-    const int rank = sees_all ? 4 * int{had_one} + 2 * int{selects_all} + int{mirror.name == request.name} : 0;
+    const int rank =
+        sees_all ? 8 * int{had_one} + 4 * int{selects_all} + 2 * int{mirror.name == request.name} + int{selects_one}
+                 : 0;
     if (rank > best_rank) best = &mirror;
     best_rank = std::max(best_rank, rank);
   }
@@ -143,11 +151,10 @@ Task<Result<std::set<Uuid>>> ignored_by_source(Watch& watch, Source& source,
 Result<std::optional<TopicStep>> step_for(const metadata::ClusterImage& image, const Request& request,
                                           const Request::TopicHandOver& told, Timestamp now_ms) {
   const std::optional<TopicStep> nothing;
-  const metadata::TopicImage* const topic = image.find_topic(told.topic_id);
+  const metadata::TopicImage* const topic = topic_of(image, told);
   const MirroredTopic* const entry = find_mirrored(image, told.topic_id);
   const auto message = static_cast<Message>(told.message);
   if (topic == nullptr || metadata::is_internal_topic(topic->name)) return nothing;
-  if (!told.name.empty() && told.name != topic->name) return nothing;  // A tenant's source can choose any ID.
   const metadata::MirrorRole role = mirror_role(image, topic->id);
   const bool is_own = role == metadata::MirrorRole::read_only &&
                       find_mirror(image, entry->mirror)->source_cluster == request.cluster_id;
@@ -364,7 +371,7 @@ Task<Done> check_read_only(Watch& watch, const Request& request, Response& respo
   const SurveyPointer survey = co_await watch.survey();
   const metadata::ImagePointer image = watch.context.image();
   for (const Request::TopicHandOver& told : request.hand_overs) {
-    const metadata::TopicImage* const topic = image->find_topic(told.topic_id);
+    const metadata::TopicImage* const topic = topic_of(*image, told);
     if (topic == nullptr || static_cast<Message>(told.message) != Message::refuse_writes) continue;
     // The standby has its metadata from any broker here, which may lag. `follow` would empty the other partitions.
     if (!told.ends.empty() && told.ends.size() < topic->partitions.size()) {

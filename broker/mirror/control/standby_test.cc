@@ -168,6 +168,18 @@ TEST_F(HandOverDecisions, a_tenants_mirror_that_names_the_standby_gets_only_what
   EXPECT_EQ(chosen(), "back");
 }
 
+TEST_F(HandOverDecisions, a_mirror_that_selects_some_of_the_topics_takes_all_of_them) {
+  Mirror mirror{.name = "back", .source_cluster = "standby"};
+  mirror.properties = {{"bootstrap.servers", "west:9092"}, {"topics.pattern", "t"}};
+  record(metadata::MirrorRecord{"back", std::make_shared<const Mirror>(mirror)});
+  told_.message = static_cast<int8_t>(Message::accept_writes);
+  request_.hand_overs = {told_, told_};
+  request_.hand_overs[1].topic_id = Uuid::from_random(7, 8);
+  create("unselected", request_.hand_overs[1].topic_id, 1);
+  Response response;
+  EXPECT_EQ(run(take_hand_over(context_, request_, "", response)).value(), "back");
+}
+
 TEST_F(HandOverDecisions, a_delayed_message_is_refused_unless_it_is_follow) {
   put({.id = id_, .name = "t", .mirror = "back", .stage = Stage::read_only, .told_at = Offset{21}});
   EXPECT_TRUE(refuses(Message::accept_writes, Errc::conflict));
