@@ -101,6 +101,9 @@ class Offsets(PairTest):
         wait(lambda: letters(f"{self.name}-2"), "the other group's configuration is copied")
         self.assertFalse(letters(f"{self.name}-1"))
         self.assertIn("does not copy its dead-letter topic dlq.payroll", str(forth.status()))
+        held = [{"Name": LETTERS, "Value": "dlq.copied.millrace-refused"}]
+        east.demand("IncrementalAlterConfigs", 1, Resources=[{"ResourceType": GROUP, "ResourceName": f"{self.name}-2", "Configs": held}])
+        wait(lambda: letters(f"{self.name}-2") == held[0]["Value"], "the operator's refusal is copied")
 
     def test_a_late_commit_at_the_old_primary_is_reported(self) -> None:
         east, west, forth, back = self.pair()

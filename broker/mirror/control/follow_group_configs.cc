@@ -3,6 +3,7 @@
 
 #include "broker/base/strings.h"
 #include "broker/metadata/config/group_config.h"
+#include "broker/metadata/config/refused_letters.h"
 #include "broker/mirror/control/tasks.h"
 #include "broker/protocol/messages/describe_configs.h"
 #include "broker/protocol/messages/list_config_resources.h"
@@ -51,6 +52,7 @@ Result<ConfigValues> config_in(const Watch& watch,
   // Brokers write dead letters without checking ACLs, so the source may name only a topic that this mirror copies.
   const auto letters = config.find("errors.deadletterqueue.topic.name");
   if (letters == config.end() || trim(letters->second).empty()) return config;
+  if (letters->second.ends_with(metadata::kRefusedLettersSuffix)) return config;  // Nothing is written to that.
   const metadata::ImagePointer image = watch.context.image();
   const metadata::TopicImage* const topic = image->find_topic(trim(letters->second));
   const MirroredTopic* const entry = topic == nullptr ? nullptr : find_mirrored(*image, topic->id);
