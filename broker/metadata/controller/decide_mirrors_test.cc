@@ -241,6 +241,16 @@ TEST_F(MirrorDecisions, a_quota_that_was_set_here_no_longer_follows_the_source) 
   EXPECT_EQ(follow_quota(9), 1);
 }
 
+TEST_F(MirrorDecisions, the_quota_of_a_kafka_user_no_longer_follows_the_source) {
+  const QuotaEntity ann{.user = "ann"};
+  const FollowQuotas follow{"m", {{ann, {{QuotaKey::producer_byte_rate, 9.0}}}}};
+  EXPECT_EQ(change(follow), "ok");
+  const PutUser user{.name = "ann", .owner = "shop/ann", .quotas = {{QuotaKey::producer_byte_rate, 1.0}}};
+  EXPECT_TRUE(cluster_(ChangeAccess{.change = user}).value().items.at(0));
+  EXPECT_EQ(change(follow), "ok");
+  EXPECT_EQ(cluster_.image().quotas->entities.find(ann)->at(QuotaKey::producer_byte_rate), 1);
+}
+
 TEST_F(MirrorDecisions, a_common_quota_is_adopted_only_from_a_source_that_is_an_administrator) {
   const QuotaEntity ann{.user = "ann"};
   EXPECT_TRUE(cluster_(AlterClientQuotas{{{{{"user", "ann"}}, {{"producer_byte_rate", 5.0}}}}}).entities[0]);

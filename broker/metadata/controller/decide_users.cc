@@ -6,6 +6,7 @@
 
 #include "broker/metadata/commands/mirror_commands.h"
 #include "broker/metadata/controller/access_decisions.h"
+#include "broker/metadata/controller/mirror_decisions.h"
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/level_in_use.h"
 
@@ -164,6 +165,7 @@ Status add_owned_quotas(const ClusterImage& image, const User& before, const Put
     return Error{Errc::policy_violation, "at most " + std::to_string(kQuotaEntitiesMax) + " entities can have quotas"};
   }
   add(records, ClientQuotaRecord{entity, std::move(limits)});
+  release_mirrored_quotas(records, image, {entity});
   return ok();
 }
 
