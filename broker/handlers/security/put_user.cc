@@ -16,11 +16,13 @@ namespace {
 constexpr int8_t kListOutsiders = 3, kKeepGroup = 4;
 constexpr size_t kOutsidersMax = 100;  // in one response
 
-protocol::PutUserResponse outsiders_of(const metadata::ClusterImage& image, const std::vector<std::string>& admitted) {
+// Lists the users after the request's name.
+protocol::PutUserResponse outsiders_of(const metadata::ClusterImage& image, const protocol::PutUserRequest& request) {
   protocol::PutUserResponse response;
   if (!image.users) return response;
-  const std::set<std::string_view> namespaces(admitted.begin(), admitted.end());
+  const std::set<std::string_view> namespaces(request.namespaces.begin(), request.namespaces.end());
   for (const auto& [name, user] : image.users->by_name) {
+    if (name <= request.name) continue;
     std::string_view owner = user.owner;
     if (owner.starts_with(metadata::kReleased)) owner.remove_prefix(metadata::kReleased.size());
     if (owner.empty() || namespaces.contains(owner.substr(0, owner.find('/')))) continue;
@@ -69,7 +71,7 @@ void handle_put_user(Services& services, RequestContext context, protocol::PutUs
   if (const auto denied = access.deny(on_cluster(Operation::alter))) {
     return reply.send(denied->as<protocol::PutUserResponse>());
   }
-  if (request.intent == kListOutsiders) return reply.send(outsiders_of(*services.images->load(), request.namespaces));
+  if (request.intent == kListOutsiders) return reply.send(outsiders_of(*services.images->load(), request));
   auto answer = [access, has_authorizer = services.authorizer != nullptr, name = request.name,
                  owner = request.owner](const AccessResult& result) {
     protocol::PutUserResponse response;

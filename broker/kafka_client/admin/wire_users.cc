@@ -84,14 +84,18 @@ Result<std::vector<OwnedUser>> WireClient::describe_users_outside(const std::vec
   request.intent = kListOutsiders;
   request.namespaces = name_spaces;
   std::vector<OwnedUser> users;
-  const Result<protocol::PutUserResponse> response = read(request);
-  if (!response)
-    return response.error().code == Errc::unsupported_version ? Result<std::vector<OwnedUser>>(users)
-                                                              : response.error();
-  // Older brokers refuse the intent.
-  if (static_cast<protocol::ErrorCode>(response->error_code) == protocol::ErrorCode::invalid_request) return users;
-  TRY(status_of(response->error_code, response->error_message, "users"));
-  for (const auto& one : response->outsiders) users.push_back({one.name, one.owner});
+  constexpr int kPagesMax = 500;  // each has 100 of a cluster's 50,000 users
+  for (int page = 0; page < kPagesMax; ++page) {
+    const Result<protocol::PutUserResponse> response = read(request);
+    if (!response && response.error().code == Errc::unsupported_version) break;
+    TRY(response);
+    // Older brokers refuse the intent, or repeat the first page.
+    if (static_cast<protocol::ErrorCode>(response->error_code) == protocol::ErrorCode::invalid_request) break;
+    TRY(status_of(response->error_code, response->error_message, "users"));
+    if (response->outsiders.empty() || response->outsiders.front().name <= request.name) break;
+    for (const auto& one : response->outsiders) users.push_back({one.name, one.owner});
+    request.name = users.back().name;
+  }
   return users;
 }
 

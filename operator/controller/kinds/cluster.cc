@@ -26,6 +26,7 @@
 #include "operator/plan/cluster/cluster_crashes.h"
 #include "operator/plan/cluster_plan.h"
 #include "operator/plan/rollout/before_tls.h"
+#include "operator/plan/users/user_plan.h"
 
 namespace millrace::controller {
 
@@ -352,30 +353,37 @@ class ClusterPass {
     const plan::RestoreStage stage = plan::restore_stage(observed.kafka);
     const std::string facts = std::to_string(cluster.generation) + " " + std::to_string(static_cast<int>(stage));
     if (services_.defaults.is_local || !observed.kafka.is_certain() ||
-        cluster.object.annotation(desired::kPaused) == "true" || api::admits(cluster.user_namespaces, "*") ||
+        cluster.object.annotation(desired::kPaused) == "true" ||
+        (api::admits(cluster.user_namespaces, "*") && cluster.namespace_prefixes.empty()) ||
         memory_.users.is_recent(facts, pass_.now)) {
       return false;
     }
     const auto remove_some = [&]() -> Result<bool> {
-      std::vector<std::string> admitted = cluster.user_namespaces;
+      std::vector<std::string> admitted;  // with all their users
+      if (cluster.namespace_prefixes.empty()) admitted = cluster.user_namespaces;
       admitted.push_back(cluster.name_space);
       TRY_ASSIGN(const LentKafka kafka, client_of(services_.clients, cluster, observed.pods));
-      TRY_ASSIGN(const std::vector<admin::OwnedUser> users, kafka->describe_users_outside(admitted));
+      TRY_ASSIGN(std::vector<admin::OwnedUser> users, kafka->describe_users_outside(admitted));
+      std::erase_if(users, [&](const admin::OwnedUser& user) { return plan::is_admitted(user, cluster); });
+      constexpr size_t kRemovalsMax = 100;  // in one reconciliation
+      users.resize(std::min(users.size(), kRemovalsMax));
       if (users.empty()) return false;
       if (stage != plan::RestoreStage::none) {  // A restore into another namespace brings such users.
         warn({true, "RestoredUsersNotAdmitted",
               "restored users such as " + users.front().name +
-                  " belong to namespaces that spec.userNamespaces does not list, and will be removed when the restore "
-                  "is completed. To keep them, create their KafkaUsers in the cluster's namespace, or list their "
+                  " belong to namespaces that spec.userNamespaces does not list, or lie outside their prefixes, and "
+                  "will "
+                  "be removed when the restore is completed. To keep them, create their KafkaUsers in the cluster's "
+                  "namespace, or list their "
                   "namespaces"});
         return false;
       }
       for (const admin::OwnedUser& user : users) {
         TRY(kafka->put_user({.name = user.name, .owner = user.owner, .intent = admin::UserChange::Intent::remove}));
-        kLog.info("removed a user whose namespace the cluster does not admit",
+        kLog.info("removed a user whose namespace or name the cluster does not admit",
                   {{"user", user.name}, {"owner", user.owner}});
       }
-      warn({true, "UsersRemoved", "removed users of namespaces that spec.userNamespaces does not list"});
+      warn({true, "UsersRemoved", "removed users that spec.userNamespaces or spec.namespacePrefixes does not admit"});
       return true;
     };
     const Result<bool> has_removed = remove_some();

@@ -163,6 +163,17 @@ TEST_F(UserPassTest, a_retained_user_loses_its_access_with_its_namespace) {
   EXPECT_FALSE(kafka_.user("anna"));
 }
 
+TEST_F(UserPassTest, a_retained_user_loses_its_access_with_its_prefix) {
+  put("shop", {{"deletionPolicy", "Retain"}});
+  pass();
+  ASSERT_TRUE(store_->remove({"KafkaUser", "shop", "anna"}, ""));
+  EXPECT_EQ(pass(), "gone");
+  admit("['*'], namespacePrefixes: [{namespace: shop, prefixes: [an]}]");
+  EXPECT_TRUE(kafka_.user("anna"));
+  admit("['*'], namespacePrefixes: [{namespace: bank, prefixes: [an]}]");
+  EXPECT_FALSE(kafka_.user("anna"));
+}
+
 TEST_F(UserPassTest, prefixes_limit_the_name_and_the_acls_of_a_user) {
   admit("[shop], namespacePrefixes: [{namespace: shop, prefixes: [an, shop-]}]");
   put("shop", Json::parse(R"({"acls": [

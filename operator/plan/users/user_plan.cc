@@ -121,6 +121,16 @@ std::string why_refused(const api::KafkaUser& user, const api::KafkaCluster& clu
   return user.username + " is a super user: its KafkaUser must be in namespace " + cluster.name_space;
 }
 
+bool is_admitted(const admin::OwnedUser& user, const api::KafkaCluster& cluster) {
+  std::string name_space = user.owner.substr(0, user.owner.find('/'));
+  if (name_space.starts_with('-')) name_space.erase(0, 1);  // marks a retained user
+  std::string_view name = user.name;
+  if (name.starts_with(acl::kGroupPrefix)) name.remove_prefix(acl::kGroupPrefix.size());
+  return name_space == cluster.name_space ||
+         (api::admits(cluster.user_namespaces, name_space) &&
+          api::why_name_is_refused(cluster.namespace_prefixes, name_space, name).empty());
+}
+
 bool has_connect_acls(const api::KafkaCluster& cluster, const api::KafkaUser& user) {
   if (user.name_space == cluster.name_space || cluster.namespace_prefixes.empty()) return false;
   return std::any_of(user.acls.begin(), user.acls.end(), [](const api::AclRule& rule) {

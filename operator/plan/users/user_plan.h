@@ -17,6 +17,9 @@ admin::UserChange wanted_user(const api::KafkaUser& user, const desired::UserCre
 // The reason why the cluster must not have this user; "" if there is none.
 std::string why_refused(const api::KafkaUser& user, const api::KafkaCluster& cluster);
 
+// Whether the owner's namespace may have a user or group of this name. The owner may be gone.
+bool is_admitted(const admin::OwnedUser& user, const api::KafkaCluster& cluster);
+
 // Removes the line end that editors add. Error: invalid_argument unless all characters are printable ASCII, because
 // clients disagree about others.
 Result<std::string> checked_password(std::string text);
