@@ -98,6 +98,19 @@ TEST_F(AccessTest, an_owner_removes_only_its_own_parts) {
   EXPECT_TRUE(has_acl(cluster.image(), reading("by-hand")));
 }
 
+TEST_F(AccessTest, a_denial_that_an_administrator_has_deleted_and_created_again_has_no_owner) {
+  Acl denial = reading("invoices");
+  denial.allows = false;
+  PutUser command = anna("ns/anna", "p");
+  command.acls = {denial.fields()};
+  ASSERT_TRUE(change(command).items.at(0));
+  ASSERT_TRUE(change(DeleteAcls{.filters = {denial.fields()}}).items.at(0));
+  ASSERT_TRUE(change(CreateAcls{.acls = {denial.fields()}}).items.at(0));
+  command.acls.clear();
+  ASSERT_TRUE(change(command).items.at(0));
+  EXPECT_TRUE(has_acl(cluster.image(), denial));
+}
+
 TEST_F(AccessTest, an_owner_can_narrow_a_permission_in_a_full_cluster) {
   PutUser command = anna("ns/anna", "p");
   ASSERT_TRUE(change(command).items.at(0));

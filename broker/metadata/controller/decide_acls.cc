@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "broker/metadata/commands/mirror_commands.h"
@@ -36,6 +37,18 @@ void conclude(Decision<AccessReply>& decision, const Status& outcome, const std:
     if (item) item = outcome;
   }
   for (std::vector<Acl>& deleted : decision.reply.deleted) deleted.clear();
+}
+
+// The owner would otherwise remove the same denial after an administrator has created it again.
+void disown_denials(const ClusterImage& image, const std::set<Acl>& removed, std::vector<machine::Record>& records) {
+  std::map<std::string, User> changed;
+  for (const Acl& acl : removed) {
+    const std::string name = acl.principal.substr(acl.principal.starts_with(kUserPrefix) ? kUserPrefix.size() : 0);
+    const User* const user = image.users && !acl.allows ? image.users->by_name.find(name) : nullptr;
+    if (user != nullptr && user->owned.acls.contains(acl))
+      changed.try_emplace(name, *user).first->second.owned.acls.erase(acl);
+  }
+  for (auto& [name, user] : changed) add(records, UserRecord{name, std::move(user)});
 }
 
 Error too_many_acls() {
@@ -119,6 +132,7 @@ Decision<AccessReply> decide_access(const ClusterImage& image, const DeleteAcls&
   conclude(decision,
            matches > kAclsPerCommandMax ? too_many_acls() : check_administrator(image, command.rule, {}, removed),
            removed, false);
+  if (!decision.records.empty()) disown_denials(image, removed, decision.records);
   return decision;
 }
 
