@@ -164,8 +164,8 @@ Status add_owned_quotas(const ClusterImage& image, const User& before, const Put
   if (present.empty() && image.quotas && image.quotas->entities.size() >= kQuotaEntitiesMax) {
     return Error{Errc::policy_violation, "at most " + std::to_string(kQuotaEntitiesMax) + " entities can have quotas"};
   }
+  if (!limits.empty()) release_mirrored_quotas(records, image, {entity});
   add(records, ClientQuotaRecord{entity, std::move(limits)});
-  release_mirrored_quotas(records, image, {entity});
   return ok();
 }
 
