@@ -52,6 +52,14 @@ Task<Status> Promotion::force() {
   ++watch_.final_group_copies;
   survey_ = co_await watch_.survey();
   co_await name_misplaced_groups();
+  // In a disaster, a team that deletes its copies must not hold up the others.
+  std::erase_if(topics_, [&](const MirroredTopic* entry) {
+    const bool is_deleted = context_.image()->find_topic(entry->id) == nullptr;
+    if (is_deleted)
+      add_bounded(response_.warnings, "Topic " + entry->name + " is left out, because its copy was deleted.");
+    return is_deleted;
+  });
+  if (topics_.empty()) co_return ok();
   CO_TRY(refresh());
   if (!is_reachable)
     response_.warnings.emplace_back("The source cannot be reached, so more may be missing than is known here.");
