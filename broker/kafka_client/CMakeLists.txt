@@ -18,7 +18,7 @@ broker_library(kafka_client COLD
     records/fetcher_test.cc records/producer_test.cc
     groups/assignment_test.cc groups/member_test.cc groups/share_fetcher_test.cc
     admin/access_check_test.cc admin/placement_test.cc admin/reassignments_test.cc admin/wire_client_test.cc
-    admin/wire_quorum_test.cc
+    admin/wire_quorum_test.cc admin/wire_users_test.cc
   DEPS acl protocol tls
   TEST_DEPS io/posix io/sim)
 # GCC warns of local types in coroutine frames, because a batch includes the sources as if they were headers.

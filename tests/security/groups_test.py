@@ -132,6 +132,13 @@ class Groups(SecureTest):
         self.admin.accepted("PutUser", 0, Intent=1, Name="Group:ops", Owner="default/ops")
         self.assertEqual(write(self.login(groups=["ops"]), "t"), TOPIC_DENIED)
 
+    def test_the_list_of_owned_users_continues_after_a_name(self):
+        self.open()
+        for name in ("shop.a", "shop.b"):
+            self.admin.accepted("PutUser", 0, Name=name, Owner=f"shop/{name}")
+        listed = self.admin.accepted("PutUser", 0, Intent=3, Name="shop.a")["Outsiders"]
+        self.assertEqual([one["Name"] for one in listed], ["shop.b"])
+
     def test_the_command_predicts_what_the_broker_decides(self):
         self.open()
         settings = new_file('security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=x required username="admin" password="admin pass";')

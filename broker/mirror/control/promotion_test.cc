@@ -284,6 +284,15 @@ TEST_F(PlannedPromotion, it_waits_for_the_last_record_even_if_the_source_gets_a_
   EXPECT_EQ(find_mirrored(*context_.image(), id_)->stage, Stage::copying);
 }
 
+TEST_F(PlannedPromotion, a_forced_one_leaves_out_a_copy_that_is_deleted_meanwhile) {
+  server_.serve<protocol::ListOffsetsRequest>([this](const auto& request) {
+    if (context_.image()->find_topic(id_) != nullptr) record(metadata::RemoveTopicRecord{.id = id_});
+    return list_ends(request);
+  });
+  request_.force = true;
+  EXPECT_THAT(run(promote(watch_, request_)).value().warnings, testing::Contains(HasSubstr("t is left out")));
+}
+
 // The copy is complete. The source has a permission for t, and the trash has another topic with that name.
 class PromotionBesideTrash : public PlannedPromotion {
  protected:
