@@ -174,6 +174,17 @@ TEST_F(UserPassTest, a_retained_user_loses_its_access_with_its_prefix) {
   EXPECT_FALSE(kafka_.user("anna"));
 }
 
+TEST_F(UserPassTest, a_tenant_does_not_keep_a_retained_user_that_becomes_a_super_user) {
+  put("shop", {{"deletionPolicy", "Retain"}});
+  pass();
+  ASSERT_TRUE(store_->remove({"KafkaUser", "shop", "anna"}, ""));
+  EXPECT_EQ(pass(), "gone");
+  admit(
+      "[shop], namespacePrefixes: [{namespace: shop, prefixes: [an]}], authorization: {enabled: true, superUsers: "
+      "[anna]}");
+  EXPECT_FALSE(kafka_.user("anna"));
+}
+
 TEST_F(UserPassTest, prefixes_limit_the_name_and_the_acls_of_a_user) {
   admit("[shop], namespacePrefixes: [{namespace: shop, prefixes: [an, shop-]}]");
   put("shop", Json::parse(R"({"acls": [

@@ -128,6 +128,7 @@ bool is_admitted(const admin::OwnedUser& user, const api::KafkaCluster& cluster)
   if (name.starts_with(acl::kGroupPrefix)) name.remove_prefix(acl::kGroupPrefix.size());
   return name_space == cluster.name_space ||
          (api::admits(cluster.user_namespaces, name_space) &&
+          std::ranges::count(cluster.authorization.super_users, user.name) == 0 &&
           api::why_name_is_refused(cluster.namespace_prefixes, name_space, name).empty());
 }
 
