@@ -23,6 +23,10 @@ Status check_administrator(const ClusterImage& image, const AdministratorRule& r
 // Fails with policy_violation if the ACLs would grow beyond kAclsMax, or beyond 32 MiB of names.
 Status check_room_for_acls(const ClusterImage& image, const std::set<Acl>& added, const std::set<Acl>& removed);
 
+// For ACLs that anybody but their owner removes. The owner could otherwise remove an equal denial that is created
+// later.
+void disown_denials(const ClusterImage& image, const std::set<Acl>& removed, std::vector<machine::Record>& records);
+
 // The reply of a command with one item.
 inline Decision<AccessReply> only_item(Status outcome) {
   Decision<AccessReply> decision;

@@ -111,6 +111,19 @@ TEST_F(AccessTest, a_denial_that_an_administrator_has_deleted_and_created_again_
   EXPECT_TRUE(has_acl(cluster.image(), denial));
 }
 
+TEST_F(AccessTest, tokens_end_when_a_user_passes_to_another_namespace) {
+  ASSERT_TRUE(change(anna("shop/anna", "p")).items.at(0));
+  DelegationToken token;
+  token.owner = token.requester = "anna";
+  ASSERT_TRUE(change(CreateToken{"id", token}).items.at(0));
+  for (const auto& [owner, tokens] : {std::pair("shop/renamed", 1U), std::pair("kafka/anna", 0U)}) {
+    PutUser command = anna(owner, "p");
+    command.former_owner = user()->owner;
+    ASSERT_TRUE(change(command).items.at(0));
+    EXPECT_EQ(cluster.image().users->tokens.size(), tokens);
+  }
+}
+
 TEST_F(AccessTest, an_owner_can_narrow_a_permission_in_a_full_cluster) {
   PutUser command = anna("ns/anna", "p");
   ASSERT_TRUE(change(command).items.at(0));

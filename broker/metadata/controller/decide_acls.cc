@@ -39,7 +39,12 @@ void conclude(Decision<AccessReply>& decision, const Status& outcome, const std:
   for (std::vector<Acl>& deleted : decision.reply.deleted) deleted.clear();
 }
 
-// The owner would otherwise remove the same denial after an administrator has created it again.
+Error too_many_acls() {
+  return {Errc::policy_violation, "one request changes at most " + std::to_string(kAclsPerCommandMax) + " ACLs"};
+}
+
+}  // namespace
+
 void disown_denials(const ClusterImage& image, const std::set<Acl>& removed, std::vector<machine::Record>& records) {
   std::map<std::string, User> changed;
   for (const Acl& acl : removed) {
@@ -50,12 +55,6 @@ void disown_denials(const ClusterImage& image, const std::set<Acl>& removed, std
   }
   for (auto& [name, user] : changed) add(records, UserRecord{name, std::move(user)});
 }
-
-Error too_many_acls() {
-  return {Errc::policy_violation, "one request changes at most " + std::to_string(kAclsPerCommandMax) + " ACLs"};
-}
-
-}  // namespace
 
 Status check_administrator(const ClusterImage& image, const AdministratorRule& rule, const std::set<Acl>& added,
                            const std::set<Acl>& removed) {

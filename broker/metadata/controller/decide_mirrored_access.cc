@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "broker/metadata/controller/access_decisions.h"
 #include "broker/metadata/controller/mirror_decisions.h"
 #include "broker/metadata/state/controller_state.h"
 
@@ -94,6 +95,7 @@ Status add_change(Records& records, const ControllerState& state, const FollowAc
     if (is_shared(acl)) adopt(acl);
   }
   for (const Acl& acl : removed) add(records, AclRecord{acl, false});
+  disown_denials(image, removed, records);
   // Another mirror would take such a denial for deleted here, and never create it again.
   const auto is_lifted = [&](const Acl& acl) { return !acl.allows && removed.contains(acl); };
   for (const auto& [name, other] : mirrors_of(image).by_name) {

@@ -251,6 +251,26 @@ TEST_F(MirrorDecisions, the_quota_of_a_kafka_user_no_longer_follows_the_source) 
   EXPECT_EQ(cluster_.image().quotas->entities.find(ann)->at(QuotaKey::producer_byte_rate), 1);
 }
 
+TEST_F(MirrorDecisions, a_kafka_user_leaves_no_copied_limit_behind) {
+  const QuotaEntity ann{.user = "ann"};
+  EXPECT_EQ(change(FollowQuotas{"m", {{ann, {{QuotaKey::producer_byte_rate, 9.0}}}}}), "ok");
+  PutUser user{.name = "ann", .owner = "shop/ann", .quotas = {{QuotaKey::consumer_byte_rate, 1.0}}};
+  EXPECT_TRUE(cluster_(ChangeAccess{.change = user}).value().items.at(0));
+  user.intent = PutUser::Intent::remove;
+  EXPECT_TRUE(cluster_(ChangeAccess{.change = user}).value().items.at(0));
+  EXPECT_EQ(change(FollowQuotas{"m", {}}), "ok");
+  EXPECT_EQ(cluster_.image().quotas, nullptr);
+}
+
+TEST_F(MirrorDecisions, a_denial_that_a_mirror_removes_loses_its_owner) {
+  const Acl denial{.name = "t", .principal = "User:ann", .host = "*", .allows = false};
+  EXPECT_EQ(change(FollowAcls{"m", {denial}}), "ok");
+  const PutUser user{.name = "ann", .owner = "shop/ann", .acls = {denial.fields()}};
+  EXPECT_TRUE(cluster_(ChangeAccess{.change = user}).value().items.at(0));
+  EXPECT_EQ(change(FollowAcls{"m", {}}), "ok");
+  EXPECT_TRUE(cluster_.image().users->by_name.find("ann")->owned.acls.empty());
+}
+
 TEST_F(MirrorDecisions, a_common_quota_is_adopted_only_from_a_source_that_is_an_administrator) {
   const QuotaEntity ann{.user = "ann"};
   EXPECT_TRUE(cluster_(AlterClientQuotas{{{{{"user", "ann"}}, {{"producer_byte_rate", 5.0}}}}}).entities[0]);

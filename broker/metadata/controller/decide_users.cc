@@ -99,15 +99,18 @@ Result<User> wanted_user(const ClusterImage& image, const User& before, const Pu
   return user;
 }
 
+std::string_view namespace_of(const User& user) {
+  std::string_view owner = user.owner;
+  if (owner.starts_with(kReleased)) owner.remove_prefix(kReleased.size());
+  return owner.substr(0, owner.find('/'));
+}
+
 // Keeps one team from using up the limits of the cluster, and those of its standby's mirror. A namespace that is above
 // its limit keeps what it has.
 Status check_namespace_limit(const ClusterImage& image, const User& before, const User& after, int32_t max_acls) {
   if (max_acls <= 0) return ok();
-  const std::string name_space = after.owner.substr(0, after.owner.find('/') + 1);
   const auto weight = [&](const User& user) {
-    std::string_view owner = user.owner;
-    if (owner.starts_with(kReleased)) owner.remove_prefix(kReleased.size());
-    if (name_space.empty() || !owner.starts_with(name_space)) return size_t{0};
+    if (after.owner.empty() || namespace_of(user) != namespace_of(after)) return size_t{0};
     size_t sum = 1;
     for (const Acl& acl : user.owned.acls) sum += acl_weight(acl);
     return sum;
@@ -164,7 +167,11 @@ Status add_owned_quotas(const ClusterImage& image, const User& before, const Put
   if (present.empty() && image.quotas && image.quotas->entities.size() >= kQuotaEntitiesMax) {
     return Error{Errc::policy_violation, "at most " + std::to_string(kQuotaEntitiesMax) + " entities can have quotas"};
   }
-  if (!limits.empty()) release_mirrored_quotas(records, image, {entity});
+  if (command.intent == PutUser::Intent::keep && !command.quotas.empty()) {
+    const size_t earlier = records.size();
+    release_mirrored_quotas(records, image, {entity});
+    if (records.size() > earlier) limits = command.quotas;  // Nobody would ever remove the other copied limits.
+  }
   add(records, ClientQuotaRecord{entity, std::move(limits)});
   return ok();
 }
@@ -221,7 +228,9 @@ Status put_user(const ClusterImage& image, const PutUser& command, Timestamp now
   }
   TRY(changed);
   if (after != before) add(decision.records, UserRecord{command.name, after});
-  if (command.intent == PutUser::Intent::remove) end_tokens_of(image, {command.name}, decision.records);
+  const bool changes_hands = !before.owner.empty() && namespace_of(before) != namespace_of(after);
+  if (command.intent == PutUser::Intent::remove || changes_hands)
+    end_tokens_of(image, {command.name}, decision.records);
   return ok();
 }
 
