@@ -73,6 +73,7 @@ struct PodFacts {
   int64_t unready_ms = -1;  // since when the pod has not been ready, whatever its processes did; -1: unknown, or ready
   bool has_schema_registry = false;
   bool reads_shared_config = false;  // it lacks annotation kConfigPrefix, as the pods of earlier releases do
+  std::string super_users{};         // the value of its super.users
 
   // Whether the pod is to be restarted now with the pod template that has this hash.
   bool is_outdated(std::string_view wanted_hash) const { return template_hash != wanted_hash && !waits_for_window; }

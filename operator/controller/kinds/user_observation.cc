@@ -87,11 +87,17 @@ Status find_credentials(Pass& pass, Users& users, const SecretData& present, Use
 Status observe_login(Pass& pass, Users& users, bool is_foreign, UserObserved& observed) {
   const api::KafkaUser& user = observed.user;
   const api::KafkaCluster& cluster = *pass.cluster->spec;
+  const auto is_super_user_in = [&](const plan::PodFacts& pod) {
+    return (";" + pod.super_users + ";").find(";User:" + user.username + ";") != std::string::npos;
+  };
   // A user that precedes the restore could take the name from another namespace, and would not own its restored ACLs.
   // Super users do not wait, so that an administrator can log in to list the backups.
   if (plan::awaits_restore(cluster) && std::ranges::count(cluster.authorization.super_users, user.username) == 0) {
     observed.obstacle =
         plan::waiting("ClusterRestoring", "KafkaCluster " + cluster.name + " is being restored from a backup");
+  } else if (user.name_space != cluster.name_space && std::ranges::any_of(pass.cluster->pods, is_super_user_in)) {
+    observed.obstacle =
+        plan::waiting("NotAllowed", user.username + " is a super user until all brokers have restarted");
   } else if (is_foreign && !user.authentication.empty()) {
     observed.obstacle = plan::stalled("NameTaken", "Secret " + user.secret_name + " has another owner");
   } else if (const api::ListenerSpec* const listener = desired::entrance_of(user, cluster).listener;

@@ -185,6 +185,20 @@ TEST_F(UserPassTest, a_tenant_does_not_keep_a_retained_user_that_becomes_a_super
   EXPECT_FALSE(kafka_.user("anna"));
 }
 
+TEST_F(UserPassTest, a_tenant_does_not_get_a_name_that_a_broker_still_has_as_a_super_user) {
+  const auto set_super_users = [&](const std::string& users) {
+    Json pod = all("Pod").at(0).json();
+    pod["spec"]["containers"][0]["args"] = {"--set", "super.users=" + users};
+    ASSERT_TRUE(store_->update(kube::Object(pod)));
+  };
+  set_super_users("User:admin;User:anna");
+  put("shop");
+  EXPECT_EQ(pass(), "NotAllowed");
+  EXPECT_FALSE(kafka_.user("anna"));
+  set_super_users("User:admin;User:annabel");
+  EXPECT_EQ(pass(), "ready");
+}
+
 TEST_F(UserPassTest, prefixes_limit_the_name_and_the_acls_of_a_user) {
   admit("[shop], namespacePrefixes: [{namespace: shop, prefixes: [an, shop-]}]");
   put("shop", Json::parse(R"({"acls": [

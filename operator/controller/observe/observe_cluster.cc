@@ -82,6 +82,18 @@ std::string why_ended(const kube::Object& pod, const Json& container, const char
 
 bool lacks_node(const kube::Object& pod) { return pod.condition_text("PodScheduled", "status") == "False"; }
 
+std::string super_users_of(const kube::Object& pod) {
+  constexpr std::string_view kProperty = "super.users=";
+  std::string users;
+  for (const Json& container : pod.at({"spec", "containers"})) {
+    for (const Json& argument : kube::value_at(container, {"args"})) {
+      const std::string text = argument.is_string() ? argument.get<std::string>() : "";
+      if (text.starts_with(kProperty)) users = text.substr(kProperty.size());
+    }
+  }
+  return users;
+}
+
 std::string trouble_of(const kube::Object& pod) {
   const Json& containers = pod.at({"status", "containerStatuses"});
   if (containers.empty()) {
@@ -283,6 +295,7 @@ plan::PodFacts facts_of_pod(const kube::Object& pod) {
   const std::string index = pod.label(desired::kPodIndexLabel);
   facts.ordinal = static_cast<int32_t>(number_of(index.empty() ? pod.name().substr(pod.name().rfind('-') + 1) : index));
   facts.has_schema_registry = desired::has_schema_registry(pod);
+  facts.super_users = super_users_of(pod);
   facts.reads_shared_config = pod.annotation(desired::kConfigPrefix).empty();
   facts.trouble = trouble_of(pod);
   add_health(pod, facts);
