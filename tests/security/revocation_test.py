@@ -50,6 +50,14 @@ class OpenConnections(SecureTest):
         self.assertRaises(Refused, self.connect("SASL").scram, *login)
         self.assertTrue(is_open(self.admin))
 
+    def test_the_former_holder_of_a_user_gets_no_token(self):
+        self.start()
+        self.admin.set_password("sam", "old")
+        former = self.connect("SASL").scram("sam", "old")
+        self.token_login(former)
+        self.admin.set_password("sam", "new")
+        self.assertRaises(BROKEN, self.token_login, former)
+
     def test_an_expired_delegation_token_ends_its_connections(self):
         self.start()
         token, login = self.token_login(self.admin)
