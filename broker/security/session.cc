@@ -11,15 +11,6 @@ using protocol::ApiKey;
 using protocol::ErrorCode;
 using server::LoginAnswer;
 
-namespace {
-
-bool changes_access(ApiKey api) {
-  return api == ApiKey::create_acls || api == ApiKey::delete_acls || api == ApiKey::alter_user_scram_credentials ||
-         api == ApiKey::create_delegation_token || api == ApiKey::renew_delegation_token || api == ApiKey::put_user;
-}
-
-}  // namespace
-
 // Call after the TLS handshake.
 const Result<Principal>& Session::by_certificate() {
   if (by_certificate_) return *by_certificate_;
@@ -78,7 +69,9 @@ Status Session::admit(ApiKey api) {
   const bool is_sasl = api == ApiKey::sasl_handshake || api == ApiKey::sasl_authenticate;
   if (state_ == State::serves) {
     // The user may have another holder by now, whose permissions the former one must not make its own.
-    if (changes_access(api)) checked_revision_ = 0;
+    // Requests for records are too frequent for that, and are left to the periodic check.
+    const bool is_for_records = api == ApiKey::produce || api == ApiKey::fetch || api == ApiKey::share_fetch;
+    if (!is_for_records && !is_sasl) checked_revision_ = 0;
     if (checked_revision_ == 0) TRY(check_credentials());
     if (!ends_at_ || api == ApiKey::sasl_handshake || guard_.clock().now() < *ends_at_) return ok();
     return Error{Errc::permission_denied, "the session of user " + principal_->user + " has expired"};

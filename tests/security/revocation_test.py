@@ -53,10 +53,12 @@ class OpenConnections(SecureTest):
     def test_the_former_holder_of_a_user_gets_no_token(self):
         self.start()
         self.admin.set_password("sam", "old")
-        former = self.connect("SASL").scram("sam", "old")
+        former, other = (self.connect("SASL").scram("sam", "old") for _ in range(2))
         self.token_login(former)
+        self.assertTrue(is_open(other))
         self.admin.set_password("sam", "new")
         self.assertRaises(BROKEN, self.token_login, former)
+        self.assertRaises(BROKEN, other.ask, "DescribeDelegationToken", 3, Owners=None)
 
     def test_an_expired_delegation_token_ends_its_connections(self):
         self.start()
