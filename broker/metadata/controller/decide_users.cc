@@ -168,9 +168,11 @@ Status add_owned_quotas(const ClusterImage& image, const User& before, const Put
     return Error{Errc::policy_violation, "at most " + std::to_string(kQuotaEntitiesMax) + " entities can have quotas"};
   }
   if (command.intent == PutUser::Intent::keep && !command.quotas.empty()) {
+    // If a mirror has copied this quota, it now stops following it. The user then keeps only the limits that it
+    // declares, because the other copied limits would have no owner and would never be removed.
     const size_t earlier = records.size();
     release_mirrored_quotas(records, image, {entity});
-    if (records.size() > earlier) limits = command.quotas;  // Nobody would ever remove the other copied limits.
+    if (records.size() > earlier) limits = command.quotas;
   }
   add(records, ClientQuotaRecord{entity, std::move(limits)});
   return ok();
