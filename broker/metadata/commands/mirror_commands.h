@@ -38,6 +38,7 @@ struct FollowTopic {
   std::vector<LeaderEpoch> epochs;     // one for each partition of the source
   std::optional<ConfigValues> config;  // of a new topic; an existing one takes only the settings that mirrors copy
   int32_t replication_factor = kDefaultCount;
+  bool is_of_tenant = false;
 };
 
 // Changes the entries of topics, all or none, and changes their partitions to suit the new stages:

@@ -50,8 +50,8 @@ void add_topic_setting(Records& records, const TopicImage& topic, std::string_vi
       ConfigRecord{static_cast<int8_t>(ConfigResourceType::topic), topic.name, std::string(name), std::move(value)});
 }
 
-// Returns the partitions that follow those of `topic`, one for each further epoch of the source. Only new copies are
-// limited: an existing one must follow its source, and a failback must be able to save its records.
+// Returns the partitions that follow those of `topic`, one for each further epoch of the source. Only new copies and
+// those of tenants are limited: a standby must follow its primary, and a failback must be able to save its records.
 Result<std::vector<PartitionImage>> further_partitions(const ClusterImage& image, const TopicImage& topic,
                                                        const std::vector<LeaderEpoch>& epochs, int32_t factor,
                                                        bool is_limited, const DecisionContext& context) {
@@ -242,7 +242,7 @@ Status add_change(Records& records, const ControllerState& state, const FollowTo
   if (command.epochs.size() <= topic->partitions.size()) return ok();
   const auto factor = static_cast<int32_t>(replicas_before(topic->partitions.front()).size());
   TRY_ASSIGN(std::vector<PartitionImage> added,
-             further_partitions(image, *topic, command.epochs, factor, /*is_limited=*/false, context));
+             further_partitions(image, *topic, command.epochs, factor, /*is_limited=*/command.is_of_tenant, context));
   auto index = static_cast<int32_t>(topic->partitions.size());
   for (PartitionImage& partition : added)
     add(records, PartitionRecord{topic->id, PartitionIndex{index++}, std::move(partition)});

@@ -52,6 +52,15 @@ TEST_F(MirrorDecisions, a_full_cluster_refuses_a_new_copy_but_follows_the_source
   EXPECT_EQ(topic().partitions.size(), 2U);
 }
 
+TEST_F(MirrorDecisions, a_tenant_cannot_exceed_the_limit_by_adding_partitions_at_its_source) {
+  cluster_.static_config["millrace.max.partitions"] = "2";
+  FollowTopic command{"m", "t", id_, id_, std::vector<LeaderEpoch>(3, LeaderEpoch{0}), std::nullopt, 3, true};
+  EXPECT_THAT(change(command), ::testing::HasSubstr("its limit is 2"));
+  command.epochs.pop_back();
+  EXPECT_EQ(change(command), "ok");
+  EXPECT_EQ(topic().partitions.size(), 2U);
+}
+
 TEST_F(MirrorDecisions, a_copy_follows_the_partitions_epochs_and_settings_of_its_source) {
   EXPECT_EQ(alter("min.insync.replicas", "2"), "ok");
   EXPECT_THAT(alter("retention.ms", "6"), ::testing::HasSubstr("change it at the source"));

@@ -127,6 +127,7 @@ struct Plan {
 
 FollowTopic command_for(const Watch& watch, const Spec& spec, const std::string& name, const SourceTopic& topic) {
   FollowTopic command{watch.name, name, topic.id, Uuid(), {}, ConfigValues(), spec.replication_factor};
+  command.is_of_tenant = spec.tenant_prefixes.has_value();
   for (const SourceTopic::Partition& partition : topic.partitions) command.epochs.push_back(partition.epoch);
   return command;
 }
