@@ -40,8 +40,7 @@ Task<std::vector<std::string>> configured_groups(const Watch& watch, Source& sou
   co_return result;
 }
 
-Result<ConfigValues> config_in(const Watch& watch,
-                               const protocol::DescribeConfigsResponse::DescribeConfigsResult& told) {
+Result<ConfigValues> config_in(const protocol::DescribeConfigsResponse::DescribeConfigsResult& told) {
   TRY(check_code(told.error_code, "reading it at the source needs DescribeConfigs on the group"));
   ConfigValues config;
   for (const auto& one : told.configs) {
@@ -49,16 +48,20 @@ Result<ConfigValues> config_in(const Watch& watch,
         metadata::find_group_config(one.name) != nullptr)
       config[one.name] = *one.value;
   }
-  // Brokers write dead letters without checking ACLs, so the source may name only a topic that this mirror copies.
+  return config;
+}
+
+// Brokers write dead letters without checking ACLs, so the source may name only a topic that this mirror copies.
+// Removes any other from `config`, so that the group does not keep its former topic either.
+Status check_dead_letters(const Watch& watch, ConfigValues& config) {
   const auto letters = config.find("errors.deadletterqueue.topic.name");
-  if (letters == config.end() || trim(letters->second).empty()) return config;
-  if (letters->second.ends_with(metadata::kRefusedLettersSuffix)) return config;  // Nothing is written to that.
+  if (letters == config.end() || trim(letters->second).empty()) return ok();
+  if (letters->second.ends_with(metadata::kRefusedLettersSuffix)) return ok();  // Nothing is written to that.
   const metadata::ImagePointer image = watch.context.image();
   const metadata::TopicImage* const topic = image->find_topic(trim(letters->second));
   const MirroredTopic* const entry = topic == nullptr ? nullptr : find_mirrored(*image, topic->id);
-  if (entry == nullptr || entry->mirror != watch.name)
-    return Error{Errc::io, "the mirror does not copy its dead-letter topic " + letters->second};
-  return config;
+  if (entry != nullptr && entry->mirror == watch.name) return ok();
+  return Error{Errc::io, "the mirror does not copy its dead-letter topic " + config.extract(letters).mapped()};
 }
 
 }  // namespace
@@ -94,7 +97,8 @@ Task<Status> follow_group_configs(Watch& watch, Source& source) {
   const std::vector<std::string> names = co_await configured_groups(watch, source);
   Status result = ok();
   const auto fail = [&](const std::string& group, const Error& why) {
-    result = Error{Errc::io, "The configuration of group " + group + " is not copied: " + message_of(why) + "."};
+    result =
+        Error{Errc::io, "The configuration of group " + group + " is not copied completely: " + message_of(why) + "."};
   };
   for (size_t at = 0; at < names.size();) {
     protocol::DescribeConfigsRequest request;
@@ -108,8 +112,9 @@ Task<Status> follow_group_configs(Watch& watch, Source& source) {
     std::map<std::string, ConfigValues> read;
     for (const auto& told : response.results) {
       const std::string& group = told.resource_name;
-      const Result<ConfigValues> config = config_in(watch, told);
-      if (!config) fail(group, config.error());
+      Result<ConfigValues> config = config_in(told);
+      const Status checked = config ? check_dead_letters(watch, *config) : config.error();
+      if (!checked) fail(group, checked.error());
       if (!config || !std::ranges::binary_search(names, group) || !read.emplace(group, *config).second) continue;
       const ConfigValues* const here = image->group_configs ? image->group_configs->find(group) : nullptr;
       const auto seen = watch.group_configs.find(group);
