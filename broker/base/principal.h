@@ -21,6 +21,8 @@ struct Principal {
   bool is_stored = false;            // the metadata log has the user
   AclRule acl_rule = AclRule::none;  // set in forwarded requests, because the controller may lack an authorizer
   UserGroups groups{};               // null unless the listener takes groups from the OAuth token of this login
+  // The namespace whose KafkaUser had the user at the login, or "". The login ends when another one takes the user.
+  std::string tenant{};
   friend bool operator==(const Principal&, const Principal&) = default;
 };
 

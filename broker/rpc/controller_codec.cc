@@ -115,6 +115,7 @@ void fill(v1::ControllerCall& call, const control::ForwardedRequest& from) {
   if (from.principal.has_logged_in) to.set_user(from.principal.user);
   to.set_by_token(from.principal.by_token);
   to.set_is_stored(from.principal.is_stored);
+  to.set_tenant(from.principal.tenant);
   to.set_has_acls(from.principal.acl_rule != AclRule::none);
   to.set_is_open_without_acls(from.principal.acl_rule == AclRule::open_without_acls);
 }
@@ -256,8 +257,11 @@ Result<ControllerCall> read(const v1::ForwardedRequest& from) {
       .frame = Bytes::copy_of(from.frame()), .client_host = from.client_host(), .listener = from.listener()};
   TRY_ASSIGN(to.repeat_id, uuid_from_wire(from.repeat_id()));
   if (from.has_user())
-    to.principal = {
-        .user = from.user(), .has_logged_in = true, .by_token = from.by_token(), .is_stored = from.is_stored()};
+    to.principal = {.user = from.user(),
+                    .has_logged_in = true,
+                    .by_token = from.by_token(),
+                    .is_stored = from.is_stored(),
+                    .tenant = from.tenant()};
   if (from.has_with_groups()) {
     const auto& groups = from.with_groups().groups();
     to.frame = Bytes::copy_of(from.with_groups().frame());

@@ -3,6 +3,7 @@
 #include <initializer_list>
 
 #include "broker/metadata/image/image_store.h"
+#include "broker/metadata/image/users.h"
 #include "broker/protocol/api_key.h"
 #include "broker/security/audit.h"
 #include "broker/security/authorizer.h"
@@ -53,6 +54,7 @@ Access::Access(const server::Services& services, const server::RequestContext& c
   if (services.authorizer == nullptr && services.audit == nullptr && rule == AclRule::none) return;
   if (context.connection->is_of_broker()) return;
   authorizer_ = services.authorizer;
+  images_ = services.images;
   audit_ = services.audit;
   connection_ = context.connection;
   client_id_ = context.client_id;
@@ -66,7 +68,12 @@ Access::Access(const server::Services& services, const server::RequestContext& c
 
 void Access::use(std::shared_ptr<const AclIndex> acls) {
   acls_ = std::move(acls);
-  if (connection_->principal.groups) groups_ = acls_->find_groups(connection_->principal.groups);
+  const Principal& principal = connection_->principal;
+  // For a request that has waited or was forwarded. The image is never older than the ACLs.
+  if (!principal.tenant.empty() &&
+      metadata::is_taken_over(images_->load()->users.get(), principal.user, principal.tenant))
+    acls_ = std::make_shared<const AclIndex>(nullptr, /*is_open_without_acls=*/false);
+  if (principal.groups) groups_ = acls_->find_groups(principal.groups);
 }
 
 bool Access::is_allowed(const Need& need) const {

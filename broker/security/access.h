@@ -15,6 +15,9 @@
 namespace millrace::server {
 struct Services;
 }
+namespace millrace::metadata {
+class ImageStore;
+}
 
 namespace millrace::security {
 
@@ -98,6 +101,7 @@ class Access {
   void record(bool is_allowed, const Need& need, std::string_view detail) const;
 
   const Authorizer* authorizer_ = nullptr;
+  const metadata::ImageStore* images_ = nullptr;
   Audit* audit_ = nullptr;
   std::shared_ptr<const AclIndex> acls_;  // null for a super user
   std::shared_ptr<const server::ConnectionInfo> connection_;

@@ -25,7 +25,7 @@ Guard::Guard(ListenerSettings settings, GuardContext context)
 }
 
 Credentials Guard::credentials() const {
-  return {.users = context_.images->load()->users,
+  return {.users = users(),
           .passwords = passwords_.get(),
           .issuer = signing_keys_ ? signing_keys_->current() : nullptr,
           .keys = keys_ ? keys_->current() : nullptr};

@@ -54,6 +54,7 @@ class Guard final : public server::ListenerGuard {
   std::unique_ptr<Exchange> begin(const std::string& mechanism);  // it must be one of the listener's
   std::optional<std::string> user_of_subject(const std::string& subject) const;
   Credentials credentials() const;
+  std::shared_ptr<const metadata::Users> users() const { return context_.images->load()->users; }  // may be null
   uint64_t revision() const { return revision_.load(std::memory_order_acquire); }  // of the credentials; above 0
   // A place for one stranger with large frames, until the pointer ends. Null if all places are taken.
   std::shared_ptr<void> take_place() const { return places_.use_count() > kLargeLoginsMax ? nullptr : places_; }

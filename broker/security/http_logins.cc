@@ -4,6 +4,7 @@
 
 #include "broker/base/numbers.h"
 #include "broker/base/strings.h"
+#include "broker/metadata/image/users.h"
 #include "broker/protocol/api_key.h"
 #include "broker/security/session.h"
 #include "broker/tls/base64.h"
@@ -53,7 +54,10 @@ const Principal* HttpLogins::recall(const std::string& digest) {
     until_ms = login.validity ? login.validity(guard_.credentials()) : kForGood;
     if (login.ends_ms != kNoTimestamp) until_ms = std::min(until_ms, login.ends_ms);
   }
-  if (guard_.clock().wall_ms() < until_ms) return &login.principal;
+  const Principal& principal = login.principal;
+  if (guard_.clock().wall_ms() < until_ms &&
+      !metadata::is_taken_over(guard_.users().get(), principal.user, principal.tenant))
+    return &principal;
   remembered_.erase(found);
   return nullptr;
 }

@@ -67,7 +67,8 @@ class OAuthExchange final : public Exchange {
             .principal = {.user = *user,
                           .has_logged_in = true,
                           .is_stored = options_.known_users_only,
-                          .groups = claims->groups},
+                          .groups = claims->groups,
+                          .tenant = metadata::tenant_of(options_.users.get(), *user)},
             .ends_ms = ends_ms,
             .validity = validity_of(*claims, *user)};
   }

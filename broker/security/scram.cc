@@ -68,7 +68,8 @@ class ScramExchange final : public Exchange {
     credential_ = user->scram.at(options_.mechanism);
     principal_ = {.user = claimed_,
                   .has_logged_in = true,
-                  .is_stored = user == find_scram_user(options_.users.get(), nullptr, claimed_)};
+                  .is_stored = user == find_scram_user(options_.users.get(), nullptr, claimed_),
+                  .tenant = std::string(metadata::namespace_of_owner(user->owner))};
   }
 
   void find_token() {
@@ -81,7 +82,10 @@ class ScramExchange final : public Exchange {
     }
     credential_ = token->scram.at(options_.mechanism);
     if (token->expires_ms <= options_.now_ms) missing_ = "the delegation token has expired";
-    principal_ = {.user = token->owner, .has_logged_in = true, .by_token = true};
+    principal_ = {.user = token->owner,
+                  .has_logged_in = true,
+                  .by_token = true,
+                  .tenant = metadata::tenant_of(options_.users.get(), token->owner)};
     ends_ms_ = token->expires_ms;
   }
 

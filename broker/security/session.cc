@@ -1,7 +1,9 @@
 #include "broker/security/session.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "broker/metadata/image/users.h"
 #include "broker/protocol/api_key.h"
 #include "broker/tls/tls_stream.h"
 
@@ -23,9 +25,13 @@ const Result<Principal>& Session::by_certificate() {
         Errc::permission_denied, std::string("the client sends requests without SASL: set its security.protocol to ") +
                                      (encrypted_ == nullptr ? "SASL_PLAINTEXT" : "SASL_SSL")});
   }
-  if (auto user = guard_.user_of_subject(*subject)) {
-    return by_certificate_.emplace(
-        Principal{.user = std::move(*user), .has_logged_in = true, .is_stored = settings.known_subjects_only});
+  // In this order, a takeover in between does not give the former owner's certificate the new owner's namespace.
+  const auto users = guard_.users();
+  if (const auto user = guard_.user_of_subject(*subject)) {
+    return by_certificate_.emplace(Principal{.user = *user,
+                                             .has_logged_in = true,
+                                             .is_stored = settings.known_subjects_only,
+                                             .tenant = metadata::tenant_of(users.get(), *user)});
   }
   const char* const lack = settings.known_subjects_only ? "no KafkaUser has" : "no mapping rule matches";
   return by_certificate_.emplace(Error{Errc::permission_denied, lack + (" the certificate of " + *subject)});
@@ -46,9 +52,14 @@ Status Session::check_certificate(const Credentials& now) {
 
 Status Session::check_credentials() {
   if (encrypted_ != nullptr && !encrypted_->is_established()) return ok();
-  if (const uint64_t revision = guard_.revision(); std::exchange(checked_revision_, revision) != revision) {
+  // The revision follows the users only after a moment, in which their new ACLs already apply.
+  const uint64_t revision = guard_.revision();
+  if (std::exchange(checked_revision_, revision) != revision || checked_users_ != guard_.users()) {
     const Credentials now = guard_.credentials();
+    checked_users_ = now.users;
     TRY(check_certificate(now));
+    if (principal_ && metadata::is_taken_over(now.users.get(), principal_->user, principal_->tenant))
+      return Error{Errc::permission_denied, "another namespace has taken over user " + principal_->user};
     if (validity_) valid_until_ms_ = validity_(now);
   }
   if (valid_until_ms_ == kForGood || guard_.clock().wall_ms() < valid_until_ms_) return ok();
@@ -68,11 +79,8 @@ bool Session::may_send(size_t frame_bytes) {
 Status Session::admit(ApiKey api) {
   const bool is_sasl = api == ApiKey::sasl_handshake || api == ApiKey::sasl_authenticate;
   if (state_ == State::serves) {
-    // The user may have another holder by now, whose permissions the former one must not make its own.
-    // Requests for records are too frequent for that, and are left to the periodic check.
-    const bool is_for_records = api == ApiKey::produce || api == ApiKey::fetch || api == ApiKey::share_fetch;
-    if (!is_for_records && !is_sasl) checked_revision_ = 0;
-    if (checked_revision_ == 0) TRY(check_credentials());
+    // A client whose token has just expired may still renew its session.
+    if (!is_sasl || checked_revision_ == 0) TRY(check_credentials());
     if (!ends_at_ || api == ApiKey::sasl_handshake || guard_.clock().now() < *ends_at_) return ok();
     return Error{Errc::permission_denied, "the session of user " + principal_->user + " has expired"};
   }
@@ -199,9 +207,11 @@ LoginAnswer Session::log_in(const Step& step) {
   }
   lifetime_ms = std::min(lifetime_ms, kLifetimeMaxMs);
   if (lifetime_ms != 0) ends_at_ = guard_.clock().now() + std::chrono::milliseconds(lifetime_ms);
-  const UserGroups former = principal_ ? principal_->groups : nullptr;
-  principal_ = step.principal;
-  if (former && principal_->groups && *former == *principal_->groups) principal_->groups = former;
+  if (const std::optional<Principal> former = std::exchange(principal_, step.principal)) {
+    principal_->tenant = former->tenant;  // as in the connection's requests
+    if (former->groups && principal_->groups && *former->groups == *principal_->groups)
+      principal_->groups = former->groups;
+  }
   validity_ = step.validity;
   checked_revision_ = 0;  // the exchange has used the credentials of its begin
   place_.reset();

@@ -61,6 +61,7 @@ class Session final : public server::Login, public std::enable_shared_from_this<
   const tls::TlsStream* const encrypted_;
   std::shared_ptr<const Keys> keys_;  // with which the client's certificate was last checked
   Validity validity_;
+  std::shared_ptr<const metadata::Users> checked_users_;
   uint64_t checked_revision_ = 0;        // Guard::revision() at the last check of the credentials
   Timestamp valid_until_ms_ = kForGood;  // as that check has found
   State state_ = State::stranger;

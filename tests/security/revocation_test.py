@@ -60,6 +60,17 @@ class OpenConnections(SecureTest):
         self.assertRaises(BROKEN, self.token_login, former)
         self.assertRaises(BROKEN, other.ask, "DescribeDelegationToken", 3, Owners=None)
 
+    def test_a_login_ends_when_another_namespace_takes_its_user_over(self):
+        self.start()
+        self.admin.set_password("sam", "same")
+        self.admin.accepted("PutUser", 0, Name="sam", Owner="shop/sam", FormerOwner="-")
+        former = self.connect("SASL").scram("sam", "same")
+        self.admin.accepted("PutUser", 0, Name="sam", Owner="shop/renamed", FormerOwner="shop/sam")
+        self.assertTrue(is_open(former))
+        self.admin.accepted("PutUser", 0, Name="sam", Owner="kafka/sam", FormerOwner="shop/renamed")
+        self.assertRaises(BROKEN, former.ask, "Fetch", 12)
+        self.assertTrue(is_open(self.connect("SASL").scram("sam", "same")))
+
     def test_an_expired_delegation_token_ends_its_connections(self):
         self.start()
         token, login = self.token_login(self.admin)

@@ -53,7 +53,8 @@ void handle_create_delegation_token(Services& services, RequestContext context, 
   const std::string id = services.random->uuid().to_string();
   const std::string hmac = security::token_hmac(settings.secret, id);
   security::add_token_credentials(token, hmac);
-  change_access(services, metadata::CreateToken{id, token, context.connection->principal.is_stored}, std::move(reply),
+  const Principal& requester = context.connection->principal;
+  change_access(services, metadata::CreateToken{id, token, requester.is_stored, requester.tenant}, std::move(reply),
                 [access, response, id, hmac, token](const AccessResult& result) {
                   CreateDelegationTokenResponse made = response;
                   made.error_code = protocol::wire(token_error(result));

@@ -23,9 +23,8 @@ protocol::PutUserResponse outsiders_of(const metadata::ClusterImage& image, cons
   const std::set<std::string_view> namespaces(request.namespaces.begin(), request.namespaces.end());
   for (const auto& [name, user] : image.users->by_name) {
     if (name <= request.name) continue;
-    std::string_view owner = user.owner;
-    if (owner.starts_with(metadata::kReleased)) owner.remove_prefix(metadata::kReleased.size());
-    if (owner.empty() || namespaces.contains(owner.substr(0, owner.find('/')))) continue;
+    const std::string_view home = metadata::namespace_of_owner(user.owner);
+    if (home.empty() || namespaces.contains(home)) continue;
     response.outsiders.push_back({.name = name, .owner = user.owner});
     if (response.outsiders.size() == kOutsidersMax) break;
   }

@@ -62,6 +62,7 @@ struct CreateToken {
   std::string id;
   DelegationToken token;
   bool needs_stored_requester = false;  // its connection may outlive the user for a moment
+  std::string tenant{};                 // of the requester; see Principal
 };
 // Renews or ends a token. One item. Errors: not_found, permission_denied (not the caller's), timed_out (expired).
 struct ChangeToken {

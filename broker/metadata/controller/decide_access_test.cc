@@ -121,6 +121,8 @@ TEST_F(AccessTest, tokens_end_when_a_user_passes_to_another_namespace) {
     command.former_owner = user()->owner;
     ASSERT_TRUE(change(command).items.at(0));
     EXPECT_EQ(cluster.image().users->tokens.size(), tokens);
+    // A request of the former namespace may still be on its way.
+    EXPECT_EQ(change(CreateToken{"id", token, true, "shop"}).items.at(0).has_value(), tokens == 1);
   }
 }
 

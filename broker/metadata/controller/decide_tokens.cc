@@ -20,6 +20,8 @@ Decision<AccessReply> decide_access(const ClusterImage& image, const CreateToken
   if (command.needs_stored_requester && (!image.users || image.users->by_name.find(wanted.requester) == nullptr)) {
     return only_item(Error{Errc::permission_denied, "the user has been deleted"});
   }
+  if (is_taken_over(image.users.get(), wanted.requester, command.tenant))
+    return only_item(Error{Errc::permission_denied, "another namespace has taken the user over"});
   Decision<AccessReply> decision = only_item(ok());
   size_t all = 0, of_requester = 0;
   if (image.users) {

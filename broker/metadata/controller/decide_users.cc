@@ -22,6 +22,8 @@ User user_named(const ClusterImage& image, const std::string& name) {
 
 size_t user_count(const ClusterImage& image) { return image.users ? image.users->by_name.size() : 0; }
 
+std::string_view namespace_of(const User& user) { return namespace_of_owner(user.owner); }
+
 Error too_many_users() {
   return {Errc::policy_violation, "a cluster has at most " + std::to_string(kUsersMax) + " users"};
 }
@@ -97,12 +99,6 @@ Result<User> wanted_user(const ClusterImage& image, const User& before, const Pu
     user.owned.quotas.insert(key);
   }
   return user;
-}
-
-std::string_view namespace_of(const User& user) {
-  std::string_view owner = user.owner;
-  if (owner.starts_with(kReleased)) owner.remove_prefix(kReleased.size());
-  return owner.substr(0, owner.find('/'));
 }
 
 // Keeps one team from using up the limits of the cluster, and those of its standby's mirror. A namespace that is above

@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "broker/acl/acl.h"
@@ -55,6 +56,11 @@ struct OwnedParts {
 // Stands before the name of an owner that has left the user behind. The operator decides who may take the user over.
 inline constexpr std::string_view kReleased = "-";
 
+inline std::string_view namespace_of_owner(std::string_view owner) {
+  if (owner.starts_with(kReleased)) owner.remove_prefix(kReleased.size());
+  return owner.substr(0, owner.find('/'));
+}
+
 struct User {
   ScramCredentials scram;
   std::string owner{};  // NAMESPACE/NAME of a KafkaUser, the same after kReleased, or ""
@@ -88,5 +94,18 @@ struct Users {
   SharedMap<std::string, std::string> by_alias;    // names of users
   SharedMap<std::string, DelegationToken> tokens;  // by id
 };
+
+// For Principal::tenant. `users` may be null.
+inline std::string tenant_of(const Users* users, const std::string& name) {
+  const User* const user = users == nullptr ? nullptr : users->by_name.find(name);
+  return std::string(user == nullptr ? "" : namespace_of_owner(user->owner));
+}
+
+// Whether another namespace has the user than at a login. The client must not get the permissions of the new owner.
+inline bool is_taken_over(const Users* users, const std::string& name, std::string_view tenant_at_login) {
+  if (tenant_at_login.empty()) return false;
+  const std::string tenant = tenant_of(users, name);
+  return !tenant.empty() && tenant != tenant_at_login;
+}
 
 }  // namespace millrace::metadata
