@@ -104,9 +104,10 @@ class Offsets(PairTest):
         held = [{"Name": LETTERS, "Value": "dlq.copied.millrace-refused"}]
         east.demand("IncrementalAlterConfigs", 1, Resources=[{"ResourceType": GROUP, "ResourceName": f"{self.name}-2", "Configs": held}])
         wait(lambda: letters(f"{self.name}-2") == held[0]["Value"], "the operator's refusal is copied")
-        other = [{"Name": LETTERS, "Value": "dlq.payroll"}]
-        east.demand("IncrementalAlterConfigs", 1, Resources=[{"ResourceType": GROUP, "ResourceName": f"{self.name}-2", "Configs": other}])
-        wait(lambda: not letters(f"{self.name}-2"), "the group loses its former topic")
+        for topic, expected in (("dlq.copied", "dlq.copied"), ("dlq.payroll", "dlq.copied.millrace-refused")):
+            configs = [{"Name": LETTERS, "Value": topic}]
+            east.demand("IncrementalAlterConfigs", 1, Resources=[{"ResourceType": GROUP, "ResourceName": f"{self.name}-2", "Configs": configs}])
+            wait(lambda expected=expected: letters(f"{self.name}-2") == expected, f"the group has {expected}")
 
     def test_a_late_commit_at_the_old_primary_is_reported(self) -> None:
         east, west, forth, back = self.pair()

@@ -15,6 +15,7 @@ using metadata::AlterConfigs;
 
 constexpr auto kGroup = static_cast<int8_t>(metadata::ConfigResourceType::group);
 constexpr size_t kConfigsAtOnce = 100;
+constexpr std::string_view kLettersKey = "errors.deadletterqueue.topic.name";
 
 // The list needs a permission that the mirror may lack, and sources before Kafka 4.1 have none.
 Task<std::vector<std::string>> configured_groups(const Watch& watch, Source& source) {
@@ -40,7 +41,15 @@ Task<std::vector<std::string>> configured_groups(const Watch& watch, Source& sou
   co_return result;
 }
 
-Result<ConfigValues> config_in(const protocol::DescribeConfigsResponse::DescribeConfigsResult& told) {
+bool is_copied(const Watch& watch, std::string_view name) {
+  const metadata::ImagePointer image = watch.context.image();
+  const metadata::TopicImage* const topic = image->find_topic(trim(name));
+  const MirroredTopic* const entry = topic == nullptr ? nullptr : find_mirrored(*image, topic->id);
+  return entry != nullptr && entry->mirror == watch.name;
+}
+
+Result<ConfigValues> config_in(const Watch& watch,
+                               const protocol::DescribeConfigsResponse::DescribeConfigsResult& told) {
   TRY(check_code(told.error_code, "reading it at the source needs DescribeConfigs on the group"));
   ConfigValues config;
   for (const auto& one : told.configs) {
@@ -48,20 +57,25 @@ Result<ConfigValues> config_in(const protocol::DescribeConfigsResponse::Describe
         metadata::find_group_config(one.name) != nullptr)
       config[one.name] = *one.value;
   }
-  return config;
+  // Brokers write dead letters without checking ACLs, so the source may name only a topic that this mirror copies.
+  const auto letters = config.find(kLettersKey);
+  if (letters == config.end() || trim(letters->second).empty()) return config;
+  if (letters->second.ends_with(metadata::kRefusedLettersSuffix)) return config;  // Nothing is written to that.
+  if (is_copied(watch, letters->second)) return config;
+  return Error{Errc::invalid_topic, "the mirror does not copy its dead-letter topic " + letters->second};
 }
 
-// Brokers write dead letters without checking ACLs, so the source may name only a topic that this mirror copies.
-// Removes any other from `config`, so that the group does not keep its former topic either.
-Status check_dead_letters(const Watch& watch, ConfigValues& config) {
-  const auto letters = config.find("errors.deadletterqueue.topic.name");
-  if (letters == config.end() || trim(letters->second).empty()) return ok();
-  if (letters->second.ends_with(metadata::kRefusedLettersSuffix)) return ok();  // Nothing is written to that.
-  const metadata::ImagePointer image = watch.context.image();
-  const metadata::TopicImage* const topic = image->find_topic(trim(letters->second));
-  const MirroredTopic* const entry = topic == nullptr ? nullptr : find_mirrored(*image, topic->id);
-  if (entry != nullptr && entry->mirror == watch.name) return ok();
-  return Error{Errc::io, "the mirror does not copy its dead-letter topic " + config.extract(letters).mapped()};
+// For a group that has moved to a dead-letter topic that is not copied. It may have lost access to its former one, but
+// without any it would drop its failed records.
+void hold_letters(Watch& watch, const std::string& group, const ConfigValues& here, AlterConfigs& command) {
+  const auto former = here.find(kLettersKey);
+  if (former == here.end() || former->second.ends_with(metadata::kRefusedLettersSuffix) ||
+      !is_copied(watch, former->second))
+    return;
+  const std::string held = metadata::refused_letters_topic(trim(former->second));
+  command.resources.push_back(
+      {{kGroup, group}, {{former->first, static_cast<int8_t>(metadata::ConfigOperation::set), held}}});
+  watch.group_configs[group][former->first] = held;  // so that it is removed when the source has none
 }
 
 }  // namespace
@@ -97,8 +111,7 @@ Task<Status> follow_group_configs(Watch& watch, Source& source) {
   const std::vector<std::string> names = co_await configured_groups(watch, source);
   Status result = ok();
   const auto fail = [&](const std::string& group, const Error& why) {
-    result =
-        Error{Errc::io, "The configuration of group " + group + " is not copied completely: " + message_of(why) + "."};
+    result = Error{Errc::io, "The configuration of group " + group + " is not copied: " + message_of(why) + "."};
   };
   for (size_t at = 0; at < names.size();) {
     protocol::DescribeConfigsRequest request;
@@ -112,11 +125,13 @@ Task<Status> follow_group_configs(Watch& watch, Source& source) {
     std::map<std::string, ConfigValues> read;
     for (const auto& told : response.results) {
       const std::string& group = told.resource_name;
-      Result<ConfigValues> config = config_in(told);
-      const Status checked = config ? check_dead_letters(watch, *config) : config.error();
-      if (!checked) fail(group, checked.error());
-      if (!config || !std::ranges::binary_search(names, group) || !read.emplace(group, *config).second) continue;
+      const Result<ConfigValues> config = config_in(watch, told);
+      if (!config) fail(group, config.error());
+      if (!std::ranges::binary_search(names, group)) continue;
       const ConfigValues* const here = image->group_configs ? image->group_configs->find(group) : nullptr;
+      if (!config && config.error().code == Errc::invalid_topic && here != nullptr && !is_partly_promoted)
+        hold_letters(watch, group, *here, command);
+      if (!config || !read.emplace(group, *config).second) continue;
       const auto seen = watch.group_configs.find(group);
       auto changes = group_config_changes(here == nullptr ? ConfigValues() : *here,
                                           seen == watch.group_configs.end() ? ConfigValues() : seen->second, *config,

@@ -91,8 +91,7 @@ bool hold_letters(const api::KafkaGroup& group, const StoredGroup& stored, const
   if (why.empty() || topic.empty() || are_letters_held(stored) ||
       !plan::applied_keys(group.object).contains(kLettersKey))
     return false;
-  constexpr std::string_view kSuffix = metadata::kRefusedLettersSuffix;
-  const std::string held = topic.substr(0, metadata::kTopicNameBytesMax - kSuffix.size()).append(kSuffix);
+  const std::string held = metadata::refused_letters_topic(topic);
   plan.steps.emplace_back(alter_group("hold the dead letters", group, {{kLettersKey, held}}));
   plan.notes.push_back({true, "DeadLettersHeld", "dead letters no longer go to " + topic + ": " + why});
   return true;
