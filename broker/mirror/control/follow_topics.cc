@@ -106,7 +106,7 @@ bool has_config(const metadata::TopicImage& topic, const ConfigValues& config) {
   return is_in(config, topic.config) && is_in(topic.config, config);
 }
 
-Task<Status> follow_topic(const Context& context, FollowTopic command) {
+Task<Status> send_change(const Context& context, FollowTopic command) {
   const auto is_applied = [command](const metadata::ClusterImage& image) {
     const metadata::TopicImage* const topic = image.find_topic(command.name);
     return topic != nullptr && has_shape(*topic, command.epochs) &&
@@ -115,6 +115,17 @@ Task<Status> follow_topic(const Context& context, FollowTopic command) {
   if (!command.id.is_zero() && is_applied(*context.image())) co_return ok();
   Task<Status> changed = context.change({std::move(command)}, is_applied);
   co_return co_await changed;
+}
+
+// If new partitions are refused, the existing ones still need their epochs and settings.
+Task<Status> follow_topic(const Context& context, FollowTopic command) {
+  const Status whole = co_await send_change(context, command);
+  const metadata::ImagePointer image = context.image();
+  const metadata::TopicImage* const topic = image->find_topic(command.id);
+  if (whole || topic == nullptr || topic->partitions.size() >= command.epochs.size()) co_return whole;
+  command.epochs.resize(topic->partitions.size());
+  CO_TRY(co_await send_change(context, command));
+  co_return whole;
 }
 
 struct Plan {
