@@ -71,7 +71,9 @@ std::vector<std::string> metadata_for_point(const metadata::ClusterImage& image)
 void drop_earlier_copies(const metadata::ClusterImage& before, const metadata::ClusterImage& now,
                          PartitionBackups& partitions) {
   for (const metadata::TopicChange& change : metadata::TopicChanges::between(before, now)) {
-    if (change.before == nullptr || change.now == nullptr || !is_copied_again(*change.before, *change.now)) continue;
+    // The topic that had the ID before may have had another name.
+    const metadata::TopicImage* const earlier = change.now == nullptr ? nullptr : before.find_topic(change.now->id);
+    if (earlier == nullptr || (earlier->name == change.now->name && !is_copied_again(*earlier, *change.now))) continue;
     partitions.erase(partitions.lower_bound({change.now->id, PartitionIndex{0}}),
                      partitions.upper_bound({change.now->id, PartitionIndex{INT32_MAX}}));
   }

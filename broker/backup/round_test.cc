@@ -1,4 +1,6 @@
 #include "broker/backup/backup_test_support.h"
+#include "broker/metadata/image/mirrors.h"
+#include "broker/metadata/records/image_builder.h"
 #include "broker/protocol/record_batch.h"
 
 namespace millrace::backup {
@@ -240,6 +242,27 @@ TEST_F(BackupTest, the_oldest_point_stays_whole_while_objects_expire) {
   pass(seconds(30));
   EXPECT_THAT(keys_with("backups/"), ::testing::IsEmpty());
   EXPECT_FALSE(has_backup(builder_.current()));
+}
+
+// The source of a mirror chooses the ID, so the earlier topic may be another team's.
+TEST(EarlierCopies, a_copy_does_not_inherit_the_backup_of_a_topic_with_its_id_and_another_name) {
+  const Uuid id = Uuid::from_random(1, 2);
+  const auto image_with = [&](const std::string& name, bool is_copy) {
+    metadata::ImageBuilder builder;
+    const auto apply = [&](const metadata::MetadataRecord& record) {
+      EXPECT_TRUE(builder.apply_encoded(Offset{0}, metadata::encode(record).view()));
+    };
+    apply(metadata::TopicRecord{.id = id, .name = name});
+    if (is_copy)
+      apply(metadata::ConfigRecord{static_cast<int8_t>(metadata::ConfigResourceType::topic), name,
+                                   std::string(metadata::kCopyId), id.to_string() + "/" + id.to_string()});
+    return builder.image();
+  };
+  PartitionBackups partitions{{{id, PartitionIndex{0}}, {}}};
+  drop_earlier_copies(*image_with("shop.x", true), *image_with("shop.x", true), partitions);
+  EXPECT_EQ(partitions.size(), 1U);
+  drop_earlier_copies(*image_with("billing.pay", false), *image_with("shop.x", true), partitions);
+  EXPECT_TRUE(partitions.empty());
 }
 
 }  // namespace

@@ -88,6 +88,9 @@ Status add_copy(Records& records, const ControllerState& state, TopicImage topic
     return Error{Errc::policy_violation,
                  "a deleted topic with the same ID is in the trash; remove it with `millrace topic purge`"};
   }
+  const auto& trash = recovery_of(image).trash;
+  if (std::any_of(trash.begin(), trash.end(), [&](const auto& each) { return each.second->successor == topic.id; }))
+    return Error{Errc::would_block, "the trash still refers to a purged topic with the same ID"};
   TRY(check_topic_config(topic.config));
   TRY(plan_tiering(image, nullptr, topic.config, context));
   TRY_ASSIGN(topic.partitions, further_partitions(image, topic, epochs, factor, is_limited, context));

@@ -320,6 +320,14 @@ TEST_F(MirrorDecisions, each_copy_of_a_topic_and_each_truncation_can_be_told_fro
   EXPECT_TRUE(copy_id_of(second).is_zero());
 }
 
+TEST_F(MirrorDecisions, a_copy_cannot_be_the_successor_of_a_deleted_topic) {
+  const Uuid deleted = Uuid::from_random(3, 4), id = Uuid::from_random(5, 6);
+  cluster_.state.apply(cluster_.image().applied.next(),
+                       TrashRecord{deleted, TrashedTopic{.id = deleted, .name = "other", .successor = id}});
+  EXPECT_THAT(change(FollowTopic{"m", "u", id, Uuid(), {LeaderEpoch{0}}, ConfigValues(), 3}),
+              ::testing::HasSubstr("the same ID"));
+}
+
 TEST_F(MirrorDecisions, a_cluster_that_has_had_a_mirror_keeps_its_level) {
   const UpdateFeatures down{
       .features = {{std::string(kVersionFeature), kMirrorsLevel - 1, UpdateFeatures::Kind::unsafe_downgrade}}};

@@ -54,9 +54,11 @@ std::vector<Acl> revoked_acls(const ClusterImage& image, const Mirror& mirror) {
   return revoked;
 }
 
-Uuid copy_id_of(const TopicImage& topic) {
+Uuid copy_id_of(const TopicImage& topic) { return copy_id_of(topic, topic.id); }
+
+Uuid copy_id_of(const TopicImage& topic, const Uuid& earlier_id) {
   const auto found = topic.config.find(kCopyId);
-  const std::string prefix = found == topic.config.end() ? "" : topic.id.to_string() + "/";
+  const std::string prefix = found == topic.config.end() ? "" : earlier_id.to_string() + "/";
   if (prefix.empty() || !found->second.starts_with(prefix)) return Uuid();
   return Uuid::parse(std::string_view(found->second).substr(prefix.size())).value_or(Uuid());
 }

@@ -122,7 +122,8 @@ bool is_implied_by_own_pattern(const ClusterImage& image, const Mirror& mirror, 
 // The permissions that the mirror has copied, and that were deleted here.
 std::vector<Acl> revoked_acls(const ClusterImage& image, const Mirror& mirror);
 
-Uuid copy_id_of(const TopicImage& topic);  // zero if it has none
+Uuid copy_id_of(const TopicImage& topic);                          // zero if it has none
+Uuid copy_id_of(const TopicImage& topic, const Uuid& earlier_id);  // that it had before it was deleted and undeleted
 // Whether records that the topic had in `before` may have been replaced in a way that their leader epochs do not show.
 bool is_copied_again(const TopicImage& before, const TopicImage& now);
 // Whether the records that a transaction has written to the topic since this time have been given up for a standby's.

@@ -4,6 +4,7 @@
 
 #include "broker/base/numbers.h"
 #include "broker/base/strings.h"
+#include "broker/metadata/image/mirrors.h"
 #include "broker/metadata/image/recovery.h"
 #include "broker/replication/logger.h"
 #include "broker/replication/manager/partition_manager_state.h"
@@ -137,9 +138,15 @@ Result<std::optional<TrashedLog>> PartitionManager::State::claim_from_trash(Open
       if (is_left) return Error{Errc::io, former + " has not moved to the trash yet"};
       continue;
     }
+    const std::string from = io::join_path(options.dir->path(), found->second.directory_name());
+    // A broker that was down can still have the log of an earlier topic, whose ID a mirror's source has chosen again.
+    const metadata::TopicImage* const topic = image->find_topic(opening.topic_id);
+    if (const Uuid copy_id = topic == nullptr ? Uuid() : copy_id_of(*topic, each->second); !copy_id.is_zero()) {
+      TRY_ASSIGN(const bool is_same_copy, storage::has_copy_id(*options.fs, from, copy_id));
+      if (!is_same_copy) continue;
+    }
     TRY_ASSIGN(const bool is_taken, options.fs->exists(path_of(opening.id)));
     if (is_taken) TRY(vacate(opening));
-    const std::string from = io::join_path(options.dir->path(), found->second.directory_name());
     TRY_ASSIGN(const bool exists, options.fs->exists(from));
     if (!exists) continue;  // a user has removed it
     TRY(storage::write_topic_id(*options.fs, from, opening.topic_id));

@@ -1,4 +1,5 @@
 // Crashes and disk errors while logs move to the trash and back, or give their names to new logs.
+#include "broker/metadata/image/mirrors.h"
 #include "broker/replication/manager/partition_manager_test_support.h"
 
 namespace millrace::replication {
@@ -94,6 +95,34 @@ TEST_F(TrashCrashTest, unflushed_records_in_the_trash_survive_a_later_power_loss
     publish();
     ASSERT_EQ(find("t")->offsets()->log_end, Offset(end));
   }
+}
+
+// The source of a mirror chooses the ID, so the earlier topic may be another team's.
+TEST_F(TrashCrashTest, an_undeleted_copy_does_not_get_the_logs_of_an_earlier_topic_with_its_id) {
+  const auto record_copy = [&](const Uuid& first_id, const std::string& copy) {
+    record(metadata::ConfigRecord{static_cast<int8_t>(metadata::ConfigResourceType::topic), "u",
+                                  std::string(metadata::kCopyId), first_id.to_string() + "/" + copy});
+  };
+  const auto delete_and_undelete = [&](const std::string& copy) {
+    const Uuid first_id = id_;
+    record_deletion();
+    record_undeletion("u");
+    record_copy(first_id, copy);
+    publish();
+  };
+  delete_and_undelete(random_.uuid().to_string());
+  EXPECT_EQ(find("u")->offsets()->log_end, Offset(0));
+
+  record_deletion();
+  publish();
+  id_ = random_.uuid();
+  const std::string copy = random_.uuid().to_string();
+  record_creation("u");
+  record_copy(id_, copy);
+  publish();
+  ASSERT_TRUE(find("u")->append(make_batch(Values{"own"}), Acks::leader));
+  delete_and_undelete(copy);
+  EXPECT_EQ(find("u")->offsets()->log_end, Offset(1));
 }
 
 TEST_F(TrashCrashTest, a_crash_during_a_deletion_brings_no_deleted_records_back) {

@@ -245,6 +245,9 @@ class Log {
 // Returns the topic id in the partition.metadata of `directory`, if it has one.
 Result<std::optional<Uuid>> read_topic_id(io::FileSystem& fs, const std::string& directory);
 
+// Whether the log in `directory` was created with this LogOptions::copy_id.
+Result<bool> has_copy_id(io::FileSystem& fs, const std::string& directory, const Uuid& copy_id);
+
 // Durably gives the closed log in `directory` to another topic.
 Status write_topic_id(io::FileSystem& fs, const std::string& directory, const Uuid& id);
 

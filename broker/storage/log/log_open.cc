@@ -52,7 +52,15 @@ Status write_small_file(io::FileSystem& fs, const std::string& path, std::string
   return file->write_at(0, pieces);
 }
 
+std::string copy_marker(const std::string& directory, const Uuid& copy_id) {
+  return io::join_path(directory, std::string(kCopyPrefix) + copy_id.to_string());
+}
+
 }  // namespace
+
+Result<bool> has_copy_id(io::FileSystem& fs, const std::string& directory, const Uuid& copy_id) {
+  return fs.exists(copy_marker(directory, copy_id));
+}
 
 Result<std::optional<Uuid>> read_topic_id(io::FileSystem& fs, const std::string& directory) {
   const io::WaitsForDisk waits;
@@ -93,7 +101,7 @@ Status Log::State::create_or_check_directory() {
   }
   // A discarded copy never returns, even if this broker was down when it was deleted. Its topic ID is the same.
   if (!options.copy_id.is_zero()) {
-    const std::string copy = io::join_path(options.directory, std::string(kCopyPrefix) + options.copy_id.to_string());
+    const std::string copy = copy_marker(options.directory, options.copy_id);
     TRY_ASSIGN(const bool is_same_copy, fs.exists(copy));
     if (id && !is_same_copy)
       return Error{Errc::cluster_mismatch, options.directory + " belongs to an earlier copy of topic " + options.topic};
