@@ -94,20 +94,25 @@ class Offsets(PairTest):
             configs = [{"Name": LETTERS, "Value": topic}]
             east.demand("IncrementalAlterConfigs", 1, Resources=[{"ResourceType": GROUP, "ResourceName": group, "Configs": configs}])
 
-        def letters(group: str) -> str | None:
-            answer = west.demand("DescribeConfigs", 2, Resources=[{"ResourceType": GROUP, "ResourceName": group, "ConfigurationKeys": [LETTERS]}])
+        def setting(group: str, key: str = LETTERS) -> str | None:
+            answer = west.demand("DescribeConfigs", 2, Resources=[{"ResourceType": GROUP, "ResourceName": group, "ConfigurationKeys": [key]}])
             return answer["Results"][0]["Configs"][0]["Value"]
 
-        wait(lambda: letters(f"{self.name}-2"), "the other group's configuration is copied")
-        self.assertFalse(letters(f"{self.name}-1"))
+        wait(lambda: setting(f"{self.name}-2") == "dlq.copied", "the other group's configuration is copied")
+        self.assertEqual(setting(f"{self.name}-1"), "dlq.payroll.millrace-refused")
         self.assertIn("does not copy its dead-letter topic dlq.payroll", str(forth.status()))
         held = [{"Name": LETTERS, "Value": "dlq.copied.millrace-refused"}]
         east.demand("IncrementalAlterConfigs", 1, Resources=[{"ResourceType": GROUP, "ResourceName": f"{self.name}-2", "Configs": held}])
-        wait(lambda: letters(f"{self.name}-2") == held[0]["Value"], "the operator's refusal is copied")
-        for topic, expected in (("dlq.copied", "dlq.copied"), ("dlq.payroll", "dlq.copied.millrace-refused")):
+        wait(lambda: setting(f"{self.name}-2") == held[0]["Value"], "the operator's refusal is copied")
+        for topic, expected in (("dlq.copied", "dlq.copied"), ("dlq.payroll", "dlq.payroll.millrace-refused")):
             configs = [{"Name": LETTERS, "Value": topic}]
             east.demand("IncrementalAlterConfigs", 1, Resources=[{"ResourceType": GROUP, "ResourceName": f"{self.name}-2", "Configs": configs}])
-            wait(lambda expected=expected: letters(f"{self.name}-2") == expected, f"the group has {expected}")
+            wait(lambda expected=expected: setting(f"{self.name}-2") == expected, f"the group has {expected}")
+        configs = [{"Name": LETTERS, "Value": "dlq.own"}, {"Name": "share.auto.offset.reset", "Value": "earliest"}]
+        west.demand("IncrementalAlterConfigs", 1, Resources=[{"ResourceType": GROUP, "ResourceName": f"{self.name}-1", "Configs": configs[:1]}])
+        east.demand("IncrementalAlterConfigs", 1, Resources=[{"ResourceType": GROUP, "ResourceName": f"{self.name}-1", "Configs": configs[1:]}])
+        wait(lambda: setting(f"{self.name}-1", "share.auto.offset.reset") == "earliest", "its other settings are copied")
+        self.assertEqual(setting(f"{self.name}-1"), "dlq.own")
 
     def test_a_late_commit_at_the_old_primary_is_reported(self) -> None:
         east, west, forth, back = self.pair()

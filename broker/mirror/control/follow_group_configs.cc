@@ -48,8 +48,7 @@ bool is_copied(const Watch& watch, std::string_view name) {
   return entry != nullptr && entry->mirror == watch.name;
 }
 
-Result<ConfigValues> config_in(const Watch& watch,
-                               const protocol::DescribeConfigsResponse::DescribeConfigsResult& told) {
+Result<ConfigValues> config_in(const protocol::DescribeConfigsResponse::DescribeConfigsResult& told) {
   TRY(check_code(told.error_code, "reading it at the source needs DescribeConfigs on the group"));
   ConfigValues config;
   for (const auto& one : told.configs) {
@@ -57,25 +56,24 @@ Result<ConfigValues> config_in(const Watch& watch,
         metadata::find_group_config(one.name) != nullptr)
       config[one.name] = *one.value;
   }
-  // Brokers write dead letters without checking ACLs, so the source may name only a topic that this mirror copies.
-  const auto letters = config.find(kLettersKey);
-  if (letters == config.end() || trim(letters->second).empty()) return config;
-  if (letters->second.ends_with(metadata::kRefusedLettersSuffix)) return config;  // Nothing is written to that.
-  if (is_copied(watch, letters->second)) return config;
-  return Error{Errc::invalid_topic, "the mirror does not copy its dead-letter topic " + letters->second};
+  return config;
 }
 
-// For a group that has moved to a dead-letter topic that is not copied. It may have lost access to its former one, but
-// without any it would drop its failed records.
-void hold_letters(Watch& watch, const std::string& group, const ConfigValues& here, AlterConfigs& command) {
-  const auto former = here.find(kLettersKey);
-  if (former == here.end() || former->second.ends_with(metadata::kRefusedLettersSuffix) ||
-      !is_copied(watch, former->second))
-    return;
-  const std::string held = metadata::refused_letters_topic(trim(former->second));
-  command.resources.push_back(
-      {{kGroup, group}, {{former->first, static_cast<int8_t>(metadata::ConfigOperation::set), held}}});
-  watch.group_configs[group][former->first] = held;  // so that it is removed when the source has none
+// Brokers write dead letters without checking ACLs, so the source may name only a topic that this mirror copies.
+// Without any topic a group would drop its failed records, so it keeps one that was set here, or else holds them.
+Status limit_dead_letters(const Watch& watch, const ConfigValues& here, ConfigValues& config) {
+  const auto is_held = [](std::string_view name) { return name.ends_with(metadata::kRefusedLettersSuffix); };
+  const auto letters = config.find(kLettersKey);
+  const auto own = here.find(kLettersKey);
+  if (letters == config.end() || trim(letters->second).empty()) return ok();
+  const std::string wanted(trim(letters->second));
+  if (is_copied(watch, wanted)) return ok();
+  if (own != here.end() && !trim(own->second).empty() && !is_held(own->second) && !is_copied(watch, own->second)) {
+    letters->second = own->second;
+  } else if (!is_held(wanted)) {
+    letters->second = metadata::refused_letters_topic(wanted);
+  }
+  return is_held(wanted) ? ok() : Error{Errc::io, "the mirror does not copy its dead-letter topic " + wanted};
 }
 
 }  // namespace
@@ -111,7 +109,8 @@ Task<Status> follow_group_configs(Watch& watch, Source& source) {
   const std::vector<std::string> names = co_await configured_groups(watch, source);
   Status result = ok();
   const auto fail = [&](const std::string& group, const Error& why) {
-    result = Error{Errc::io, "The configuration of group " + group + " is not copied: " + message_of(why) + "."};
+    result =
+        Error{Errc::io, "The configuration of group " + group + " is not copied completely: " + message_of(why) + "."};
   };
   for (size_t at = 0; at < names.size();) {
     protocol::DescribeConfigsRequest request;
@@ -125,17 +124,15 @@ Task<Status> follow_group_configs(Watch& watch, Source& source) {
     std::map<std::string, ConfigValues> read;
     for (const auto& told : response.results) {
       const std::string& group = told.resource_name;
-      const Result<ConfigValues> config = config_in(watch, told);
-      if (!config) fail(group, config.error());
-      if (!std::ranges::binary_search(names, group)) continue;
-      const ConfigValues* const here = image->group_configs ? image->group_configs->find(group) : nullptr;
-      if (!config && config.error().code == Errc::invalid_topic && here != nullptr && !is_partly_promoted)
-        hold_letters(watch, group, *here, command);
-      if (!config || !read.emplace(group, *config).second) continue;
+      const ConfigValues* const stored = image->group_configs ? image->group_configs->find(group) : nullptr;
+      const ConfigValues here = stored == nullptr ? ConfigValues() : *stored;
+      Result<ConfigValues> config = config_in(told);
+      const Status whole = config ? limit_dead_letters(watch, here, *config) : config.error();
+      if (!whole) fail(group, whole.error());
+      if (!config || !std::ranges::binary_search(names, group) || !read.emplace(group, *config).second) continue;
       const auto seen = watch.group_configs.find(group);
-      auto changes = group_config_changes(here == nullptr ? ConfigValues() : *here,
-                                          seen == watch.group_configs.end() ? ConfigValues() : seen->second, *config,
-                                          is_partly_promoted);
+      auto changes = group_config_changes(here, seen == watch.group_configs.end() ? ConfigValues() : seen->second,
+                                          *config, is_partly_promoted);
       if (!changes.empty()) command.resources.push_back({{kGroup, group}, std::move(changes)});
     }
     if (!command.resources.empty()) {

@@ -20,7 +20,8 @@ using metadata::topic_config::kDeadLetterGroupEnable;
 
 Result<DeadLetterDestination> DeadLetterSender::find(const std::string& topic, PartitionIndex source) {
   if (topic.ends_with(metadata::kRefusedLettersSuffix))
-    return Error{Errc::invalid_config, "the operator has refused the topic; name another one in the KafkaGroup"};
+    return Error{Errc::invalid_config,
+                 "the operator or a mirror has refused the topic; name another one for the group"};
   const metadata::ImagePointer image = services_.images->load();
   const metadata::BrokerConfigView& broker = *services_.broker;
   const std::string prefix = metadata::effective_broker_config(*image, metadata::kDeadLetterPrefix, broker);

@@ -10,7 +10,6 @@
 #include "broker/base/strings.h"
 #include "broker/metadata/config/group_config.h"
 #include "broker/metadata/config/refused_letters.h"
-#include "broker/metadata/image/topic_name.h"
 #include "operator/api/kafka_group.h"
 #include "operator/controller/execute/status.h"
 #include "operator/controller/kinds/kinds.h"
