@@ -103,6 +103,10 @@ Status add_new_copy(Records& records, const ControllerState& state, const Follow
                     const DecisionContext& context) {
   if (!command.config || command.epochs.empty()) return Errc::invalid_argument;
   const Uuid id = command.source_id.is_zero() ? context.new_uuid() : command.source_id;
+  // The other mirror would forget that its copy was deleted.
+  const MirroredTopic* const former = find_mirrored(state.image(), id);
+  if (command.is_of_tenant && former != nullptr && former->name != command.name)
+    return Error{Errc::policy_violation, "a deleted copy of another topic has the same ID"};
   const auto factor =
       command.replication_factor != kDefaultCount
           ? command.replication_factor

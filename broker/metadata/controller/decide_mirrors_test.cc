@@ -61,6 +61,13 @@ TEST_F(MirrorDecisions, a_tenant_cannot_exceed_the_limit_by_adding_partitions_at
   EXPECT_EQ(topic().partitions.size(), 2U);
 }
 
+TEST_F(MirrorDecisions, a_tenant_cannot_replace_the_entry_of_a_deleted_copy) {
+  cluster_.state.apply(cluster_.image().applied.next(), RemoveTopicRecord{.id = id_});
+  EXPECT_THAT(change(FollowTopic{"m", "u", id_, Uuid(), {LeaderEpoch{0}}, ConfigValues(), 3, true}),
+              ::testing::HasSubstr("a deleted copy"));
+  EXPECT_EQ(entry().name, "t");
+}
+
 TEST_F(MirrorDecisions, a_copy_follows_the_partitions_epochs_and_settings_of_its_source) {
   EXPECT_EQ(alter("min.insync.replicas", "2"), "ok");
   EXPECT_THAT(alter("retention.ms", "6"), ::testing::HasSubstr("change it at the source"));
