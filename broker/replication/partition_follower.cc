@@ -64,7 +64,8 @@ Result<Subscribe::Entry> Partition::position(LeaderEpoch epoch) const {
                           .log_end = end,
                           .flushed = std::min(log_->flushed_offset(), end),
                           .last_epoch = log_->log_start() < end ? log_->epoch_at(end.previous()) : kNoLeaderEpoch,
-                          .repair_from = repair_from()};
+                          .repair_from = repair_from(),
+                          .topic = id_.topic};
 }
 
 Ack::Entry Partition::own_progress() const {

@@ -59,7 +59,8 @@ FeedStart Partition::begin_feed(const std::shared_ptr<Feed>& feed, const Subscri
   FeedStart start;
   {
     MutexLock lock(mutex_);
-    if (log_ == nullptr) return refuse(Refusal::Reason::unknown_partition);
+    if (log_ == nullptr || (!entry.topic.empty() && entry.topic != id_.topic))
+      return refuse(Refusal::Reason::unknown_partition);
     if (entry.leader_epoch < state_.leader_epoch) return refuse(Refusal::Reason::fenced_epoch);
     if (entry.leader_epoch > state_.leader_epoch) return refuse(Refusal::Reason::unknown_epoch);
     if (!leads()) return refuse(Refusal::Reason::not_leader);

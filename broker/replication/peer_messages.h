@@ -73,6 +73,7 @@ struct Subscribe {
     LeaderEpoch last_epoch = kNoLeaderEpoch;  // epoch of the record before log_end; none if the log is empty
     Offset repair_from = kNoOffset;           // first damaged record; the follower would drop everything from here on
     uint64_t sequence = 0;                    // grows over all links of the process; 0 from older releases
+    std::string topic{};  // the id of a purged topic can return with a mirror; "" from older releases
     friend bool operator==(const Entry&, const Entry&) = default;
   };
   std::vector<Entry> entries;

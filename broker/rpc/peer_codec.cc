@@ -37,6 +37,7 @@ void fill(v1::Subscribe& to, const replication::Subscribe& from) {
     item.set_last_epoch(entry.last_epoch.value());
     if (entry.repair_from != kNoOffset) item.set_repair_from(entry.repair_from.value());
     item.set_sequence(entry.sequence);
+    item.set_topic(entry.topic);
   }
 }
 void fill(v1::Unsubscribe& to, const replication::Unsubscribe& from) {
@@ -161,6 +162,7 @@ Result<replication::PeerMessage> read(const v1::Subscribe& from) {
         to.last_epoch = LeaderEpoch{entry.last_epoch()};
         if (entry.has_repair_from()) to.repair_from = Offset{entry.repair_from()};
         to.sequence = entry.sequence();
+        to.topic = entry.topic();
         return ok();
       },
       replication::kSubscriptionsPerMessageMax);

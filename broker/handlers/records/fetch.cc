@@ -44,7 +44,8 @@ constexpr int32_t kFinalEpoch = -1;
 std::vector<FetchTarget> targets_of(FetchRequest& request) {
   std::vector<FetchTarget> targets;
   for (auto& topic : request.topics) {
-    const auto named = std::make_shared<const FetchTopic>(FetchTopic{std::move(topic.topic), topic.topic_id});
+    std::string& name = topic.topic_id.is_zero() ? topic.topic : topic.expected_name;
+    const auto named = std::make_shared<const FetchTopic>(FetchTopic{std::move(name), topic.topic_id});
     for (const auto& partition : topic.partitions) {
       targets.push_back({.topic = named,
                          .partition = PartitionIndex{partition.partition},

@@ -20,7 +20,7 @@
 namespace millrace::server {
 
 // The topic of a fetch as the client names it: by name up to version 12, by id from version 13 on. The other field is
-// empty.
+// empty, except that a mirror adds the name to the id.
 struct FetchTopic {
   std::string name;
   Uuid id;

@@ -109,6 +109,16 @@ TEST_F(FetchTest, a_topic_that_is_stored_as_zstd_is_refused_before_version_10) {
   EXPECT_EQ(code({}, 10), ErrorCode::none);
 }
 
+TEST_F(FetchTest, a_mirror_gets_no_records_of_a_topic_that_has_the_id_with_another_name) {
+  FetchRequest by_id = request({{.topic = ""}});
+  by_id.topics[0].topic_id = create("t");
+  append("t", {"a"});
+  by_id.topics[0].expected_name = "t";
+  EXPECT_EQ(values(send(by_id, 13).response()), Values({"a"}));
+  by_id.topics[0].expected_name = "purged";
+  EXPECT_EQ(partitions(send(by_id, 13).response()).at(0).error_code, protocol::wire(ErrorCode::unknown_topic_id));
+}
+
 TEST_F(FetchTest, from_version_13_on_topics_go_by_id) {
   const Uuid id = create("t");
   append("t", {"a"});

@@ -26,6 +26,9 @@ PartitionLookup find_partition(const Services& services, std::string_view topic,
   using protocol::ErrorCode;
   auto found =
       topic_id.is_zero() ? services.partitions->find(topic, partition) : services.partitions->find(topic_id, partition);
+  // The id of a purged topic can return with another name, because the source of a mirror chooses it.
+  if (found != nullptr && !topic_id.is_zero() && !topic.empty() && found->id().topic != topic)
+    return {.error = ErrorCode::unknown_topic_id};
   if (found != nullptr) return {.partition = std::move(found)};
   const metadata::ImagePointer image = services.images->load();
   const metadata::TopicImage* known = find_topic(*image, topic, topic_id);

@@ -198,7 +198,8 @@ Task<Result<size_t>> Fetcher::fetch(const Round& round, Duration wait) {
     const SourcePartition& one = member.copy->at_source();
     if (member.copy->source_id().is_zero()) version_max = kFetchByName;
     if (request.topics.empty() || request.topics.back().topic != one.topic)
-      request.topics.push_back({.topic = one.topic, .topic_id = member.copy->source_id(), .partitions = {}});
+      request.topics.push_back(
+          {.topic = one.topic, .topic_id = member.copy->source_id(), .partitions = {}, .expected_name = one.topic});
     auto& to = request.topics.back().partitions.emplace_back();
     to.partition = one.index.value();
     to.current_leader_epoch = one.leader_epoch.value();

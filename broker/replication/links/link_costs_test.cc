@@ -113,6 +113,16 @@ TEST_F(ReplicationClusterTest, a_late_subscription_from_another_link_is_refused_
   EXPECT_EQ(a_.metrics().isr_shrinks.value(), 0U);
 }
 
+TEST_F(ReplicationClusterTest, a_follower_that_knows_the_topic_id_by_another_name_is_refused) {
+  create();
+  Subscribe::Entry entry = *b_.find("t")->position(state().leader_epoch);
+  EXPECT_EQ(std::exchange(entry.topic, "purged"), "t");
+  const auto feed = std::make_shared<Feed>(a_.find("t"), kB, SubscriptionNumber{1},
+                                           std::make_shared<WakeQueue<Feed>>(*loop_), std::make_shared<LinkPulse>());
+  EXPECT_EQ(a_.find("t")->begin_feed(feed, entry, b_.keeper().broker_epoch()).refusal,
+            Refusal::Reason::unknown_partition);
+}
+
 TEST_F(ReplicationClusterTest, a_late_subscription_from_an_earlier_process_commits_nothing) {
   create({kA, kB});
   append(a_, {"a"});
