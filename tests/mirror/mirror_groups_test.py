@@ -108,10 +108,18 @@ class Offsets(PairTest):
             configs = [{"Name": LETTERS, "Value": topic}]
             east.demand("IncrementalAlterConfigs", 1, Resources=[{"ResourceType": GROUP, "ResourceName": f"{self.name}-2", "Configs": configs}])
             wait(lambda expected=expected: setting(f"{self.name}-2") == expected, f"the group has {expected}")
+        configs = [{"Name": LETTERS, "Value": "dlq.copied"}]
+        east.demand("IncrementalAlterConfigs", 1, Resources=[{"ResourceType": GROUP, "ResourceName": f"{self.name}-2", "Configs": configs}])
+        wait(lambda: setting(f"{self.name}-2") == "dlq.copied", "the group has its topic again")
+        west.delete("dlq.copied")
+        wait(lambda: setting(f"{self.name}-2") == "dlq.copied.millrace-refused", "the group loses the deleted copy")
         configs = [{"Name": LETTERS, "Value": "dlq.own"}, {"Name": "share.auto.offset.reset", "Value": "earliest"}]
         west.demand("IncrementalAlterConfigs", 1, Resources=[{"ResourceType": GROUP, "ResourceName": f"{self.name}-1", "Configs": configs[:1]}])
         east.demand("IncrementalAlterConfigs", 1, Resources=[{"ResourceType": GROUP, "ResourceName": f"{self.name}-1", "Configs": configs[1:]}])
         wait(lambda: setting(f"{self.name}-1", "share.auto.offset.reset") == "earliest", "its other settings are copied")
+        configs = [{"Name": LETTERS, "ConfigOperation": 1, "Value": None}, {"Name": "share.auto.offset.reset", "Value": "latest"}]
+        east.demand("IncrementalAlterConfigs", 1, Resources=[{"ResourceType": GROUP, "ResourceName": f"{self.name}-1", "Configs": configs}])
+        wait(lambda: setting(f"{self.name}-1", "share.auto.offset.reset") == "latest", "the next change is copied")
         self.assertEqual(setting(f"{self.name}-1"), "dlq.own")
 
     def test_a_late_commit_at_the_old_primary_is_reported(self) -> None:

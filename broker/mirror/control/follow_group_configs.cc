@@ -3,7 +3,9 @@
 
 #include "broker/base/strings.h"
 #include "broker/metadata/config/group_config.h"
+#include "broker/metadata/config/group_properties.h"
 #include "broker/metadata/config/refused_letters.h"
+#include "broker/metadata/config/topic_config.h"
 #include "broker/mirror/control/tasks.h"
 #include "broker/protocol/messages/describe_configs.h"
 #include "broker/protocol/messages/list_config_resources.h"
@@ -60,18 +62,27 @@ Result<ConfigValues> config_in(const protocol::DescribeConfigsResponse::Describe
 }
 
 // Brokers write dead letters without checking ACLs, so the source may name only a topic that this mirror copies.
-// Without any topic a group would drop its failed records, so it keeps one that was set here, or else holds them.
-Status limit_dead_letters(const Watch& watch, const ConfigValues& here, ConfigValues& config) {
+// Without any topic a group would drop its failed records, so it holds them, unless it may be running here or has a
+// topic that was set here. Then the key leaves both `config` and `seen`, so that nothing changes it.
+Status limit_dead_letters(const Watch& watch, const ConfigValues& here, bool is_partly_promoted, ConfigValues& seen,
+                          ConfigValues& config) {
   const auto is_held = [](std::string_view name) { return name.ends_with(metadata::kRefusedLettersSuffix); };
-  const auto letters = config.find(kLettersKey);
-  const auto own = here.find(kLettersKey);
-  if (letters == config.end() || trim(letters->second).empty()) return ok();
-  const std::string wanted(trim(letters->second));
-  if (is_copied(watch, wanted)) return ok();
-  if (own != here.end() && !trim(own->second).empty() && !is_held(own->second) && !is_copied(watch, own->second)) {
-    letters->second = own->second;
-  } else if (!is_held(wanted)) {
-    letters->second = metadata::refused_letters_topic(wanted);
+  const std::string key(kLettersKey);
+  const auto topic_in = [&](const ConfigValues& one) {
+    return std::string(one.contains(key) ? trim(one.at(key)) : "");
+  };
+  const std::string wanted = topic_in(config), own = topic_in(here);
+  if (wanted.empty() || is_copied(watch, wanted)) return ok();
+  const bool is_own_held = !own.empty() && wanted == metadata::refused_letters_topic(own) && is_copied(watch, own);
+  const bool was_set_here = !own.empty() && !is_held(own) && !is_copied(watch, own) && own != topic_in(seen);
+  if (!is_own_held && (is_partly_promoted || was_set_here)) {
+    seen.erase(key);
+    config.erase(key);
+  } else {
+    const std::string prefix =
+        effective_broker_config(*watch.context.image(), metadata::kDeadLetterPrefix, watch.context.config);
+    const std::string name = wanted.starts_with(prefix) ? wanted : prefix + wanted;
+    config[key] = is_held(name) ? name : metadata::refused_letters_topic(name);
   }
   return is_held(wanted) ? ok() : Error{Errc::io, "the mirror does not copy its dead-letter topic " + wanted};
 }
@@ -126,13 +137,13 @@ Task<Status> follow_group_configs(Watch& watch, Source& source) {
       const std::string& group = told.resource_name;
       const ConfigValues* const stored = image->group_configs ? image->group_configs->find(group) : nullptr;
       const ConfigValues here = stored == nullptr ? ConfigValues() : *stored;
+      const auto last = watch.group_configs.find(group);
+      ConfigValues seen = last == watch.group_configs.end() ? ConfigValues() : last->second;
       Result<ConfigValues> config = config_in(told);
-      const Status whole = config ? limit_dead_letters(watch, here, *config) : config.error();
+      const Status whole = config ? limit_dead_letters(watch, here, is_partly_promoted, seen, *config) : config.error();
       if (!whole) fail(group, whole.error());
       if (!config || !std::ranges::binary_search(names, group) || !read.emplace(group, *config).second) continue;
-      const auto seen = watch.group_configs.find(group);
-      auto changes = group_config_changes(here, seen == watch.group_configs.end() ? ConfigValues() : seen->second,
-                                          *config, is_partly_promoted);
+      auto changes = group_config_changes(here, seen, *config, is_partly_promoted);
       if (!changes.empty()) command.resources.push_back({{kGroup, group}, std::move(changes)});
     }
     if (!command.resources.empty()) {
