@@ -2,7 +2,7 @@
 
 import threading
 
-from tests.mirror.mirror_test_support import QUIET, Millrace, MirrorTest, consume, main, texts, wait  # This switches to the newer clients, so it comes first.
+from tests.mirror.mirror_test_support import QUIET, Millrace, Mirror, MirrorTest, consume, main, texts, wait  # It comes first to switch to the newer clients.
 
 from confluent_kafka import Producer
 from tests.support.harness import WAIT_SECONDS_MAX
@@ -63,6 +63,24 @@ class Switches(MirrorTest):
         self.source.write(added, "d")
         self.source.write(newest := self.source.create(f"{topic}-newest"), "e")
         mirror.copies(topic, added, newest)
+
+    def test_a_tenants_copy_has_an_id_of_its_own_and_switches_there_and_back(self) -> None:
+        self.source.write(topic := self.source.create(self.name), "a")
+        self.source.commit(self.name, topic, 4)
+        properties = {"bootstrap.servers": self.source.bootstrap, "topics.pattern": ".*", "groups.pattern": ".*", "tenant.prefixes": self.name}
+        self.target.demand("ManageMirrors", 0, Action=3, Name=self.name, Properties=[{"Name": key, "Value": value} for key, value in properties.items()])
+        forth = Mirror(self.name, self.source, self.target)
+        forth.copies(topic)
+        self.assertNotEqual(self.target.topics()[topic]["TopicId"], self.source.topics()[topic]["TopicId"])
+        for mirror, offset in ((forth, 2), (forth.reverse(), 7)):
+            mirror.copies_offset(self.name, topic)
+            mirror("verify")
+            mirror("promote", "--wait")
+            mirror.target.write(topic, "b")
+            mirror.target.commit(self.name, topic, offset)
+            mirror.target.write(added := mirror.target.create(f"{topic}-{offset}"), "c")
+            mirror.reverse().copies(topic, added)
+            wait(lambda mirror=mirror: "Skipped" not in str(mirror.status()), mirror.status)
 
     def test_a_refused_switch_leaves_the_source_writable(self) -> None:
         topic, writer = self.source.create(self.name), Transactor(self.source, f"{self.name}-payments")

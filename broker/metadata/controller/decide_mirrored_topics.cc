@@ -99,14 +99,14 @@ Status add_copy(Records& records, const ControllerState& state, TopicImage topic
   return ok();
 }
 
+// A tenant could otherwise give its topic the ID that another team's has had or will have, and get its records from
+// whatever still refers to that ID.
+bool keeps_id(const FollowTopic& command) { return !command.source_id.is_zero() && !command.is_of_tenant; }
+
 Status add_new_copy(Records& records, const ControllerState& state, const FollowTopic& command,
                     const DecisionContext& context) {
   if (!command.config || command.epochs.empty()) return Errc::invalid_argument;
-  const Uuid id = command.source_id.is_zero() ? context.new_uuid() : command.source_id;
-  // The other mirror would forget that its copy was deleted.
-  const MirroredTopic* const former = find_mirrored(state.image(), id);
-  if (command.is_of_tenant && former != nullptr && former->name != command.name)
-    return Error{Errc::policy_violation, "a deleted copy of another topic has the same ID"};
+  const Uuid id = keeps_id(command) ? command.source_id : context.new_uuid();
   const auto factor =
       command.replication_factor != kDefaultCount
           ? command.replication_factor
@@ -227,7 +227,7 @@ Status add_partition_changes(Records& records, const ClusterImage& image, const 
 }  // namespace
 
 bool has_copy_id(const ClusterImage& image, const FollowTopic& command) {
-  return command.id.is_zero() && !command.source_id.is_zero() && version_level(image) >= kCheckedCopiesLevel;
+  return command.id.is_zero() && keeps_id(command) && version_level(image) >= kCheckedCopiesLevel;
 }
 
 Status add_change(Records& records, const ControllerState& state, const FollowTopic& command,

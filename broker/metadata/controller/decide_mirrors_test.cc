@@ -61,11 +61,12 @@ TEST_F(MirrorDecisions, a_tenant_cannot_exceed_the_limit_by_adding_partitions_at
   EXPECT_EQ(topic().partitions.size(), 2U);
 }
 
-TEST_F(MirrorDecisions, a_tenant_cannot_replace_the_entry_of_a_deleted_copy) {
-  cluster_.state.apply(cluster_.image().applied.next(), RemoveTopicRecord{.id = id_});
-  EXPECT_THAT(change(FollowTopic{"m", "u", id_, Uuid(), {LeaderEpoch{0}}, ConfigValues(), 3, true}),
-              ::testing::HasSubstr("a deleted copy"));
-  EXPECT_EQ(entry().name, "t");
+TEST_F(MirrorDecisions, a_tenant_does_not_choose_the_id_of_its_copy) {
+  const Uuid chosen = Uuid::from_random(5, 6);
+  ASSERT_EQ(change(FollowTopic{"m", "u", chosen, Uuid(), {LeaderEpoch{0}}, ConfigValues(), 3, true}), "ok");
+  const Uuid id = cluster_.image().find_topic("u")->id;
+  EXPECT_NE(id, chosen);
+  EXPECT_EQ(find_mirrored(cluster_.image(), id)->source_id, chosen);
 }
 
 TEST_F(MirrorDecisions, a_copy_follows_the_partitions_epochs_and_settings_of_its_source) {

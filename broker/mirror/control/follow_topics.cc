@@ -132,7 +132,8 @@ struct Plan {
   std::vector<FollowTopic> commands;  // with an empty configuration where it must be read
   std::vector<TopicStep> forgotten;
   bool is_finished = false;
-  std::vector<std::string> twins;  // topics that both clusters have with the same ID, and that no mirror here knows
+  std::vector<std::string>
+      twins;  // that no mirror here knows, and that the source has with the same ID or as a tenant's
   std::map<std::string, std::string> skipped;
 };
 
@@ -180,7 +181,8 @@ Plan plan(const Watch& watch, const Spec& spec, const metadata::ClusterImage& im
     const metadata::TopicImage* const here = image.find_topic(name);
     if (here == nullptr) result.commands.push_back(command_for(watch, spec, name, topic));
     if (here == nullptr || result.is_finished) continue;
-    if (here->id == topic.id && find_mirrored(image, here->id) == nullptr) result.twins.push_back(name);
+    if ((here->id == topic.id || spec.tenant_prefixes) && find_mirrored(image, here->id) == nullptr)
+      result.twins.push_back(name);
     if (here->id != topic.id)
       result.skipped[name] =
           is_registry_topic(name, watch.context.config)
@@ -205,10 +207,13 @@ Task<Status> consider_mirrors_of_source(Watch& watch, Source& source, Plan& resu
   };
   watch.is_copied_by_source = std::any_of(result.twins.begin(), result.twins.end(), is_copy_there);
   for (const std::string& name : result.twins) {
-    if (!is_copy_there(name))
-      result.skipped[name] =
-          "both clusters have this topic, and neither copies it; delete the outdated one, or exclude it from the "
-          "mirror";
+    if (is_copy_there(name)) {
+      result.skipped.erase(name);
+    } else {
+      result.skipped.try_emplace(name,
+                                 "both clusters have this topic, and neither copies it; delete the outdated one, or "
+                                 "exclude it from the mirror");
+    }
   }
   // With its first copy, a primary would begin to follow the ACLs of its standby, where any team can create a topic.
   const metadata::ImagePointer image = watch.context.image();

@@ -56,7 +56,7 @@ MirroredTopic with_message(MirroredTopic entry, Message message) {
   return entry;
 }
 
-// A tenant's source can choose any topic ID, so the name must match too.
+// A mirror's source can choose any topic ID, so the name must match too.
 const metadata::TopicImage* topic_of(const metadata::ClusterImage& image, const Request::TopicHandOver& told) {
   const metadata::TopicImage* const topic = image.find_topic(told.topic_id);
   return topic != nullptr && (told.name.empty() || told.name == topic->name) ? topic : nullptr;
@@ -84,7 +84,7 @@ const Mirror* find_mirror_back(const metadata::ClusterImage& image, const Reques
       selects_one = selects_one || selects;
       selects_all = selects_all && selects;
     }
-    const bool is_released = mirror.is_paused && mirror.owner.empty();
+    const bool is_released = mirror.is_paused && (mirror.owner.empty() || !is_from_tenant);
     if (spec->tenant_prefixes && (is_released || (!is_from_tenant && !had_one))) continue;
     const int rank =
         sees_all ? 8 * int{had_one} + 4 * int{selects_all} + 2 * int{mirror.name == request.name} + int{selects_one}
@@ -176,7 +176,7 @@ Result<std::optional<TopicStep>> step_for(const metadata::ClusterImage& image, c
   if (message == Message::accept_writes) return is_own ? std::optional(step) : nothing;
   MirroredTopic next{.id = topic->id,
                      .name = topic->name,
-                     .source_id = topic->id,
+                     .source_id = told.standby_topic_id.is_zero() ? topic->id : told.standby_topic_id,
                      .stage = Stage::read_only,
                      .since_ms = is_own ? entry->since_ms : now_ms,
                      .told_at = told_at};
@@ -222,6 +222,7 @@ Task<Result<Response>> tell_source(Watch& watch, Source& source, Message message
     Request::TopicHandOver& one = request.hand_overs.emplace_back();
     one.topic_id = entry->source_id;
     one.name = entry->name;
+    if (entry->id != entry->source_id) one.standby_topic_id = entry->id;
     one.message = static_cast<int8_t>(message);
     if (message != Message::refuse_writes) acknowledged.push_back({*entry, with_message(*entry, Message::none)});
     if (const SourceTopic* const seen = view == nullptr ? nullptr : view->find(entry->name, entry->source_id))

@@ -37,6 +37,10 @@ Task<Result<bool>> save_partition(const Context& context, const metadata::Cluste
     const ReadRequest read{entry.id, index, from, false};
     CO_TRY_ASSIGN(ReadResponse found,
                   co_await context.call<ReadResponse>(leader_of(entry.id), Step::read, metadata::encode_value(read)));
+    // The ID may have passed to another topic meanwhile. No broker learns that before the controller.
+    const metadata::ImagePointer now = context.image();
+    const metadata::TopicImage* const topic = now->find_topic(entry.id);
+    if (topic == nullptr || topic->name != entry.name) co_return Errc::conflict;
     const SaveRequest save{entry.saved_in, index, start, std::move(found.batches)};
     CO_TRY_ASSIGN(const Offset end,
                   co_await context.call<Offset>(leader_of(entry.saved_in), Step::save, metadata::encode_value(save)));
