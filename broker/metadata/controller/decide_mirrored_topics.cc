@@ -116,6 +116,14 @@ Status add_new_copy(Records& records, const ControllerState& state, const Follow
     topic.config[std::string(kCopyId)] = id.to_string() + "/" + context.new_uuid().to_string();
   const bool is_limited = !is_registry_topic(command.name, context.config);
   TRY(add_copy(records, state, std::move(topic), command.epochs, factor, is_limited, context));
+  if (command.is_of_tenant) {
+    // As with equal IDs, the entry replaces that of a deleted copy, whose mirror would go on telling the source about
+    // it.
+    for (const auto& [former, entry] : mirrors_of(state.image()).topics) {
+      if (entry->name == command.name && entry->source_id == command.source_id)
+        add(records, MirroredTopicRecord{former, nullptr});
+    }
+  }
   add_entry(records, {.id = id,
                       .name = command.name,
                       .mirror = command.mirror,

@@ -67,6 +67,9 @@ TEST_F(MirrorDecisions, a_tenant_does_not_choose_the_id_of_its_copy) {
   const Uuid id = cluster_.image().find_topic("u")->id;
   EXPECT_NE(id, chosen);
   EXPECT_EQ(find_mirrored(cluster_.image(), id)->source_id, chosen);
+  cluster_.state.apply(cluster_.image().applied.next(), RemoveTopicRecord{.id = id});
+  ASSERT_EQ(change(FollowTopic{"m", "u", chosen, Uuid(), {LeaderEpoch{0}}, ConfigValues(), 3, true}), "ok");
+  EXPECT_EQ(find_mirrored(cluster_.image(), id), nullptr);
 }
 
 TEST_F(MirrorDecisions, a_copy_follows_the_partitions_epochs_and_settings_of_its_source) {

@@ -134,6 +134,7 @@ Task<Result<Response>> Admin::describe(const Request& request) {
   for (Task<Done>& one : refreshes) co_await one;
   const metadata::ImagePointer image = context_.image();
   Response response;
+  response.knows_standby_topic_ids = true;
   for (const std::shared_ptr<Watch>& watch : watches) {
     if (find_mirror(*image, watch->name) != nullptr) response.mirrors.push_back(status_of(*watch, *image, is_fresh));
   }

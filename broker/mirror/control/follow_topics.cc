@@ -181,9 +181,12 @@ Plan plan(const Watch& watch, const Spec& spec, const metadata::ClusterImage& im
     const metadata::TopicImage* const here = image.find_topic(name);
     if (here == nullptr) result.commands.push_back(command_for(watch, spec, name, topic));
     if (here == nullptr || result.is_finished) continue;
-    if ((here->id == topic.id || spec.tenant_prefixes) && find_mirrored(image, here->id) == nullptr)
-      result.twins.push_back(name);
-    if (here->id != topic.id)
+    // The IDs do not tell whether a tenant's topic is a copy.
+    const MirroredTopic* const entry = find_mirrored(image, here->id);
+    const bool may_be_same =
+        here->id == topic.id || (spec.tenant_prefixes && (entry == nullptr || entry->source_id == topic.id));
+    if (may_be_same && entry == nullptr) result.twins.push_back(name);
+    if (!may_be_same)
       result.skipped[name] =
           is_registry_topic(name, watch.context.config)
               ? "this cluster's schema registry has its own topic; import the source's schemas with --schemas-url and "
@@ -207,13 +210,10 @@ Task<Status> consider_mirrors_of_source(Watch& watch, Source& source, Plan& resu
   };
   watch.is_copied_by_source = std::any_of(result.twins.begin(), result.twins.end(), is_copy_there);
   for (const std::string& name : result.twins) {
-    if (is_copy_there(name)) {
-      result.skipped.erase(name);
-    } else {
-      result.skipped.try_emplace(name,
-                                 "both clusters have this topic, and neither copies it; delete the outdated one, or "
-                                 "exclude it from the mirror");
-    }
+    if (!is_copy_there(name))
+      result.skipped[name] =
+          "both clusters have this topic, and neither copies it; delete the outdated one, or exclude it from the "
+          "mirror";
   }
   // With its first copy, a primary would begin to follow the ACLs of its standby, where any team can create a topic.
   const metadata::ImagePointer image = watch.context.image();

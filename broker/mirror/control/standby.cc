@@ -146,6 +146,17 @@ Task<Result<std::set<Uuid>>> ignored_by_source(Watch& watch, Source& source,
   co_return ignored;
 }
 
+// An older source would follow a topic that this cluster does not have, and halt after it has truncated its own.
+Task<Status> check_knows_standby_ids(Source& source, std::string own_cluster) {
+  Request request;
+  request.action = static_cast<int8_t>(protocol::MirrorAction::list);
+  request.cluster_id = std::move(own_cluster);
+  CO_TRY_ASSIGN(const Response response, co_await source.call(Source::kAnyBroker, request));
+  CO_TRY(check_code(response.error_code, "the source", response.error_message));
+  if (response.knows_standby_topic_ids) co_return ok();
+  co_return Error{Errc::policy_violation, "it must be upgraded before it can follow the copies of a tenant"};
+}
+
 }  // namespace
 
 Result<std::optional<TopicStep>> step_for(const metadata::ClusterImage& image, const Request& request,
@@ -236,6 +247,10 @@ Task<Result<Response>> tell_source(Watch& watch, Source& source, Message message
   }
   if (request.hand_overs.empty())
     co_return message == Message::refuse_writes ? Result<Response>(Errc::conflict) : Response();
+  const auto has_own_id = [](const Request::TopicHandOver& one) { return !one.standby_topic_id.is_zero(); };
+  if (message != Message::accept_writes && std::ranges::any_of(request.hand_overs, has_own_id)) {
+    CO_TRY(co_await check_knows_standby_ids(source, image->cluster_id));
+  }
   CO_TRY_ASSIGN(Response response, co_await source.call(Source::kAnyBroker, request));
   Status accepted = check_code(response.error_code, "the source", response.error_message);
   if (code_of(response.error_code) == protocol::ErrorCode::policy_violation)
