@@ -208,7 +208,11 @@ std::vector<std::string> deleted_copies(const metadata::ClusterImage& image, std
 }
 
 void shorten(Response::MirrorStatus& status, size_t bytes) {
-  constexpr size_t kNumbersBytes = 80;  // of a topic or partition
+  // Readers limit the memory of a decoded response, which can be many times its size on the wire.
+  constexpr size_t kOverheadBytes = 64;  // of the allocations of one element
+  const auto size_of = [](const auto& element, const std::string& text) {
+    return sizeof(element) + text.size() + kOverheadBytes;
+  };
   bool is_cut = false;
   const auto is_too_much = [&](size_t more) {
     is_cut = is_cut || more > bytes;
@@ -216,18 +220,18 @@ void shorten(Response::MirrorStatus& status, size_t bytes) {
     return is_cut;
   };
   const auto cut = [&](std::vector<std::string>& texts) {
-    std::erase_if(texts, [&](const std::string& text) { return is_too_much(text.size() + 2); });
+    std::erase_if(texts, [&](const std::string& text) { return is_too_much(size_of(text, text)); });
   };
   const bool is_of_tenant = std::ranges::any_of(
       status.properties, [](const auto& one) { return one.name == protocol::mirror_property::kTenantPrefixes; });
   std::erase_if(status.topics, [&](const TopicStatus& topic) {
-    return is_too_much(topic.name.size() + kNumbersBytes) && (is_of_tenant || topic.state == states::kSkipped);
+    return is_too_much(size_of(topic, topic.name)) && (is_of_tenant || topic.state == states::kSkipped);
   });
   for (TopicStatus& topic : status.topics) {
-    if (!topic.problem.empty() && is_too_much(topic.problem.size())) topic.problem = "(left out)";
+    if (!topic.problem.empty() && is_too_much(topic.problem.size() + kOverheadBytes)) topic.problem = "(left out)";
   }
   for (TopicStatus& topic : status.topics) {
-    std::erase_if(topic.partitions, [&](const auto& one) { return is_too_much(one.problem.size() + kNumbersBytes); });
+    std::erase_if(topic.partitions, [&](const auto& one) { return is_too_much(size_of(one, one.problem)); });
     cut(topic.notes);
     cut(topic.left_out);
   }
@@ -235,7 +239,7 @@ void shorten(Response::MirrorStatus& status, size_t bytes) {
     cut(application.topics);
     cut(application.clients);
   }
-  std::erase_if(status.applications, [&](const auto& one) { return is_too_much(one.name.size()); });
+  std::erase_if(status.applications, [&](const auto& one) { return is_too_much(size_of(one, one.name)); });
   if (is_cut) status.notes.emplace_back("This status is too large, so some topics or details are left out.");
 }
 

@@ -33,6 +33,20 @@ TEST_F(StatusSize, the_topics_of_all_applications_are_bounded_and_each_applicati
   EXPECT_LE(bytes, (size_t{256} << 10) + kGroups * kNameBytes);
 }
 
+// Without the list, the operator cannot pause the tenant, and a standby copies no ACLs.
+TEST_F(StatusSize, a_tenant_cannot_make_the_list_too_large_to_decode) {
+  Response response;
+  Response::MirrorStatus& status = response.mirrors.emplace_back();
+  status.properties = {{std::string(protocol::mirror_property::kTenantPrefixes), "t"}};
+  status.topics.resize(45'000, {.name = "t12345", .left_out = std::vector(20, std::string(32, 'x'))});
+  shorten(status, protocol::Reader::kDecodedBytesMax / 2);
+  protocol::Writer writer;
+  response.encode(writer, 0);
+  const Result<Response> decoded = Response::decode(writer.take_bytes(), 0);
+  ASSERT_TRUE(decoded) << decoded.error().to_string();
+  EXPECT_EQ(decoded->mirrors.at(0).topics.size(), 45'000U);
+}
+
 TEST_F(StatusSize, details_go_first_and_only_a_tenant_loses_topics) {
   Response::MirrorStatus whole;
   const std::string text(1000, 'x');
@@ -55,11 +69,11 @@ TEST_F(StatusSize, details_go_first_and_only_a_tenant_loses_topics) {
     EXPECT_EQ(response.mirrors.front().topics.size(), topics);
     return !response.mirrors.front().notes.empty();
   };
-  EXPECT_FALSE(shortened(1'000'000, 100, 1'000'000));
+  EXPECT_FALSE(shortened(1'100'000, 100, 1'000'000));
   EXPECT_TRUE(shortened(200'000, 100, 200'000));
   EXPECT_TRUE(shortened(2'800, 100, 30'000));
   whole.properties = {{std::string(protocol::mirror_property::kTenantPrefixes), "t"}};
-  EXPECT_TRUE(shortened(2'800, 10, 3'200));
+  EXPECT_TRUE(shortened(10 * (sizeof(Response::TopicStatus) + 280), 10, 3'200));
 }
 
 }  // namespace
