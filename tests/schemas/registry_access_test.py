@@ -67,6 +67,17 @@ class Access(security_test.SecureTest):
             self.audit(event="administration", user="paul", resource="shop.t", detail=detail)
         self.audit(event="denied", user="paul", resource="bank.t")
 
+    def test_the_operators_requests_for_a_tenant_follow_no_alias_and_share_no_comments(self):
+        self.open()
+        admin = self.client(basic("admin", "admin pass"))
+        admin.register("bank.p", "message M {} // confidential", schemaType="PROTOBUF")
+        admin.ok("PUT", "/config/shop.door", alias="bank.p")
+        self.assertEqual([admin.code("GET", f"/subjects/shop.door/versions/1{query}") for query in ("", "?forTenant=true")], [200, 40401])
+        self.assertEqual(admin.code("DELETE", "/subjects/shop.door?forTenant=true"), 40401)
+        admin.ok("POST", "/subjects/shop.door/versions?forTenant=true", schema="message M {}", schemaType="PROTOBUF")
+        self.assertEqual(admin.get("/subjects/shop.door/versions/1?forTenant=true")["schema"], "message M {}")
+        self.assertEqual(admin.get("/subjects/bank.p/versions"), [1])
+
     def test_a_tenant_can_fill_only_its_share(self):
         self.open({"millrace.schemas.max.bytes": 100_000})
         admin, paul = self.client(basic("admin", "admin pass")), self.client(basic("paul", "paul pass"))

@@ -62,7 +62,9 @@ struct Call {
   std::string_view parameter(std::string_view name) const;
   bool flag(std::string_view name) const;
   Result<JsonNode> json_body();
-  std::string subject() const { return store.resolve(route.subject); }
+  // The operator has checked only the subject's name, so its own permissions must not lead to another subject.
+  bool is_for_tenant() const { return flag("forTenant"); }
+  std::string subject() const { return is_for_tenant() ? route.subject : store.resolve(route.subject); }
   // The subject, and those that answer for it if it lacks a version: the same name in the other contexts.
   std::vector<std::string> subject_in_all_contexts() const;
   Result<int32_t> version();  // of the path; may be kLatest

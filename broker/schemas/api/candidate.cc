@@ -193,7 +193,8 @@ const Entry* Candidate::find_in_context() {
   };
   // An equal Protobuf schema can have other comments, which its ID would reveal.
   const auto may_share = [&](const Entry& entry) {
-    return definition.type != Type::protobuf || entry.definition.text == definition.text || call_.may_read(entry);
+    return definition.type != Type::protobuf || entry.definition.text == definition.text ||
+           (call_.is_for_tenant() ? entry.is_used_by(subject_) : call_.may_read(entry));
   };
   for (const Entries& entries : {call_.store.with_guid(guid_of(definition)), call_.store.with_sketch(sketch_)}) {
     for (const Entry* one : entries) {

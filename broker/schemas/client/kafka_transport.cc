@@ -23,8 +23,12 @@ Client over_kafka(kafka_client::Cluster& cluster) {
   });
 }
 
-Client over_kafka(admin::Client& kafka) {
-  return Client([&kafka](const Call& call) { return reply_of(kafka.call_registry(request_of(call))); });
+Client over_kafka(admin::Client& kafka, bool is_for_tenant) {
+  return Client([&kafka, is_for_tenant](Call call) {
+    if (is_for_tenant)
+      call.target += call.target.find('?') == std::string::npos ? "?forTenant=true" : "&forTenant=true";
+    return reply_of(kafka.call_registry(request_of(call)));
+  });
 }
 
 }  // namespace millrace::schema_client

@@ -34,6 +34,7 @@ Result<Client> over_http(io::FileSystem& files, const HttpOptions& options);
 
 // The built-in registry, with the login of the Kafka connection. The argument must outlive the client.
 Client over_kafka(kafka_client::Cluster& cluster);
-Client over_kafka(admin::Client& kafka);
+// With `is_for_tenant`, the registry follows no alias.
+Client over_kafka(admin::Client& kafka, bool is_for_tenant = false);
 
 }  // namespace millrace::schema_client

@@ -137,8 +137,12 @@ bool has_reference_cycle(const Pass& pass, const api::KafkaSchema& schema) {
   return false;
 }
 
+registry::Client registry_for(admin::Client& kafka, const kube::Object& schema) {
+  return registry::over_kafka(kafka, /*is_for_tenant=*/schema.name_space() != api::cluster_of(schema).name_space);
+}
+
 Status read_subject(Pass& pass, const api::KafkaSchema& schema, SchemaObserved& observed) {
-  const registry::Client client = registry::over_kafka(*pass.kafka);
+  const registry::Client client = registry_for(*pass.kafka, schema.object);
   if (schema.compatibility || schema.object.has({"status", "compatibility"})) {
     TRY_ASSIGN(observed.level, registry::read_own_level(client, schema.subject));
   }
@@ -208,7 +212,7 @@ plan::Call registry_call(std::string what,
                          std::function<Status(const registry::Client&, const plan::Clients&, kube::Object&)> request) {
   return {
       std::move(what), [request = std::move(request)](const plan::Clients& clients, kube::Object& object) -> Status {
-        Status done = request(registry::over_kafka(*clients.kafka), clients, object);
+        Status done = request(registry_for(*clients.kafka, object), clients, object);
         return !done && done.error().code == Errc::conflict ? Error{Errc::already_exists, done.error().context} : done;
       }};
 }
