@@ -198,6 +198,12 @@ class Driver {
   }
 
   Status carry_out(Plan& plan) {
+    // The cluster may have taken a permission away during a slow pass, and nothing would undo these steps.
+    if (pass_.cluster && pass_.cluster->spec) {
+      const std::optional<kube::Object> now = services_.cache.get(pass_.cluster->key);
+      if (now && now->uid() == pass_.cluster->spec->object.uid() && now->generation() > pass_.cluster->spec->generation)
+        return Error{Errc::conflict, "the cluster has changed"};
+    }
     TRY(write_notes(plan.notes, true));
     TRY(execute(plan, {kube_, pass_.kafka.get(), pass_.brokers.get(), &pass_.kept.applied, &plan, &pass_.tried},
                 pass_.object));

@@ -43,7 +43,12 @@ struct SchemaPassTest : ReconcilerTest {
   SchemaPassTest() {
     kafka_.on_registry([this](const protocol::CallRegistryRequest& request) {
       const Json body = Json::parse(std::string(request.body.text()), nullptr, false);
-      const Json reply = registry_.answer(request.method, split(request.target, '/'), body);
+      constexpr std::string_view kForTenant = "forTenant=true";
+      std::string_view target = request.target;
+      EXPECT_EQ(target.ends_with(kForTenant), name_space_ != "default") << target;
+      if (target.ends_with(kForTenant)) target.remove_suffix(kForTenant.size() + 1);
+      if (during_request_) std::exchange(during_request_, nullptr)();
+      const Json reply = registry_.answer(request.method, split(target, '/'), body);
       const int status = reply.contains("error_code") ? reply["error_code"].get<int>() / 100 : 200;
       return protocol::CallRegistryResponse{static_cast<int16_t>(status), Bytes::copy_of(reply.dump())};
     });
@@ -74,6 +79,7 @@ struct SchemaPassTest : ReconcilerTest {
 
   ScriptedRegistry registry_;
   std::string name_space_ = "default";
+  std::function<void()> during_request_;
 };
 
 TEST_F(SchemaPassTest, the_registry_has_a_service_and_a_certificate_until_it_is_turned_off) {
@@ -210,6 +216,22 @@ TEST_F(SchemaPassTest, prefixes_apply_to_subjects_contexts_and_references) {
   EXPECT_EQ(pass("shop-a"), "ready");
   EXPECT_EQ(pass("shop-d"), "ready");
   EXPECT_EQ(put("e", "subject: ':.shop-x:shop-a', schema: one"), "ready");
+}
+
+TEST_F(SchemaPassTest, a_slow_pass_does_not_use_a_permission_that_the_cluster_has_taken_away) {
+  name_space_ = "shop";
+  specify("schemaRegistry: {}, topicNamespaces: [shop]");
+  apply(
+      "apiVersion: millrace.dev/v1alpha1\nkind: KafkaSchema\nmetadata: {name: a, namespace: shop}\nspec: {clusterRef: "
+      "{name: orders, namespace: default}, schema: one}\n");
+  restart_operator();
+  during_request_ = [this] {
+    apply(cluster("{storage: {type: persistent-claim, size: 1Gi}, schemaRegistry: {}}"));
+    EXPECT_TRUE(reconciler_->reconcile({"KafkaCluster", "default", "absent"}));  // fills the cache, as a watch would
+  };
+  [[maybe_unused]] const auto outcome = reconciler_->reconcile({"KafkaSchema", "shop", "a"});
+  EXPECT_EQ(pass("a"), "NamespaceNotAllowed");
+  EXPECT_EQ(registry_.writes, 0);
 }
 
 TEST_F(SchemaPassTest, without_prefixes_a_subject_belongs_to_the_owner_of_its_topic) {
