@@ -22,6 +22,22 @@ Error bad_store(std::string why) {
   return {Errc::invalid_config, std::move(why)};
 }
 
+constexpr size_t kKeysMax = 100;
+
+// Decoding a DSA or Diffie-Hellman key computes its public part, which takes minutes if the key has many kilobytes.
+bool is_too_costly(const PemBlock& key, const Store& store) {
+  constexpr size_t kBytesMax = 1200;  // DSA with 4,096 bits
+  const unsigned char* der = octets(key.der);
+  const Owned<PKCS8_PRIV_KEY_INFO, PKCS8_PRIV_KEY_INFO_free> info(
+      d2i_PKCS8_PRIV_KEY_INFO(nullptr, &der, static_cast<long>(key.der.size())));
+  const ASN1_OBJECT* algorithm = nullptr;
+  if (info) PKCS8_pkey_get0(&algorithm, nullptr, nullptr, nullptr, info.get());
+  ERR_clear_error();
+  const int type = key.label.starts_with("DSA") ? EVP_PKEY_DSA : EVP_PKEY_type(OBJ_obj2nid(algorithm));
+  if (type != EVP_PKEY_DSA && type != EVP_PKEY_DH && type != EVP_PKEY_DHX) return false;
+  return key.der.size() > (info ? kBytesMax : 2 * kBytesMax) || store.keys.size() > 2;
+}
+
 Status add_block(const PemBlock& block, const std::string* password, Store& store) {
   const std::string text = block.text();
   if (block.label == "CERTIFICATE" || block.label == "TRUSTED CERTIFICATE" || block.label == "X509 CERTIFICATE") {
@@ -33,6 +49,9 @@ Status add_block(const PemBlock& block, const std::string* password, Store& stor
     if (!list) return bad_store("a revocation list is damaged");
     store.revocations += text;
   } else if (block.label.ends_with("PRIVATE KEY") && password != nullptr) {
+    if (store.keys.size() == kKeysMax) return bad_store("the keystore has more than 100 private keys");
+    if (is_too_costly(block, store))
+      return bad_store("a DSA key can have at most 4,096 bits, and must be among the first three keys");
     // Without a callback, OpenSSL takes the last argument for the password.
     store.keys.emplace_back(
         PEM_read_bio_PrivateKey(reader_of(text).get(), nullptr, nullptr, const_cast<char*>(password->c_str())));
@@ -132,7 +151,6 @@ std::string chain_from(X509* own, const std::vector<Certificate>& all) {
 // Each key with its first certificate, the fittest first.
 Result<std::vector<KeyPair>> read_pairs(std::string_view content, const std::string& password,
                                         const std::string& key_password, int purpose) {
-  constexpr size_t kKeysMax = 100;
   TRY_ASSIGN(const Store store, read_store(content, password, key_password.empty() ? &password : &key_password));
   if (store.keys.empty() || store.keys.size() > kKeysMax) {
     return bad_store("the keystore must have 1 to 100 private keys, and has " + std::to_string(store.keys.size()));

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "broker/tls/keys_test_support.h"
+#include "broker/tls/pem.h"
 
 namespace millrace::tls {
 namespace {
@@ -45,6 +46,20 @@ TEST_F(StoresTest, a_key_without_its_certificate_is_refused) {
 TEST_F(StoresTest, of_several_keys_that_of_the_server_counts) {
   EXPECT_EQ(read_keystore(root.key + root.chain + server.key + server.chain).value().key, server.key);
   EXPECT_EQ(read_keystore(server.key + server.chain + root.key + root.chain).value().key, server.key);
+}
+
+TEST_F(StoresTest, a_key_that_takes_long_to_decode_is_refused) {
+  const auto der = [](char tag, const std::string& content) {
+    return std::string{tag, '\x82', static_cast<char>(content.size() >> 8), static_cast<char>(content.size())} +
+           content;
+  };
+  const std::string large = der('\x02', std::string(1000, '\x55')), small = "\x02\x01\x03";
+  const std::string algorithm =
+      der('\x30', "\x06\x07\x2a\x86\x48\xce\x38\x04\x01" + der('\x30', large + small + small));
+  const PemBlock dsa{"PRIVATE KEY", der('\x30', std::string("\x02\x01\x00", 3) + algorithm + der('\x04', large))};
+  const Result<KeyPair> read = read_keystore(server.key + server.chain + dsa.text());
+  ASSERT_FALSE(read);
+  EXPECT_THAT(read.error().context, HasSubstr("at most 4,096 bits"));
 }
 
 TEST_F(StoresTest, the_error_for_jks_says_how_to_convert_it) {
