@@ -177,6 +177,11 @@ class Trash(ClusterTest):
             for right in needed:
                 self.assertEqual(ask(users[right], **request)["ErrorCode"], TOPIC_AUTHORIZATION_FAILED, right)
             self.assertEqual(ask("owner", **request)["ErrorCode"], 0)
+        with Client(self.broker.bootstrap) as admin:
+            admin.allow(acl("owner", "CREATE", "TOPIC", "_schemas"))
+        Topic(self.brokers, "c", [[0]]).delete()
+        [entry] = ask("owner", Action=LIST)["Topics"]
+        self.assertEqual(ask("owner", Action=UNDELETE, TopicId=entry["TopicId"], NewName="_schemas")["ErrorCode"], 31)  # It needs Alter on the cluster.
 
 
 if __name__ == "__main__":

@@ -8,6 +8,7 @@
 #include "broker/handlers/rights.h"
 #include "broker/metadata/commands/recovery_commands.h"
 #include "broker/metadata/config/recovery_config.h"
+#include "broker/metadata/config/schemas_config.h"
 #include "broker/metadata/controller/controller.h"
 #include "broker/metadata/image/image_store.h"
 #include "broker/metadata/image/trash_size.h"
@@ -44,6 +45,8 @@ std::optional<security::Denial> deny_trash_change(const Access& access, TrashAct
   if (action == TrashAction::purge)
     return denial ? denial : access.begin_change(on_topic(Operation::remove, former), "purge");
   if (!denial && name != former) denial = access.deny(on_topic(Operation::read, former));
+  // Clients cannot write to the registry's topic, so they must not bring their own records under its name.
+  if (!denial && name != former && name == metadata::kSchemasTopic) denial = access.deny(on_cluster(Operation::alter));
   if (!denial && !access.has(on_cluster(Operation::create))) denial = access.deny(on_topic(Operation::create, name));
   return denial ? denial : access.begin_change(on_topic(Operation::create, name), "undelete " + former);
 }
