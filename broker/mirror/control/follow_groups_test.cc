@@ -126,6 +126,21 @@ TEST_F(TenantOffsets, an_answer_that_arrives_after_the_loss_of_a_prefix_is_not_c
   EXPECT_FALSE(outcome_);
 }
 
+TEST_F(TenantOffsets, the_answers_of_the_source_take_limited_memory) {
+  define("t,g,h", false);
+  server_.serve<protocol::OffsetFetchRequest>([this](const auto& request) {
+    protocol::OffsetFetchResponse response = fetch(request);
+    for (int32_t index = 2; index < 1200; ++index) {
+      response.groups.at(0).topics.at(0).partitions.push_back(
+          {.partition_index = index, .committed_offset = 5, .metadata = std::string(30'000, 'm')});
+    }
+    return response;
+  });
+  commits();
+  ASSERT_FALSE(outcome_);
+  EXPECT_THAT(outcome_.error().context, ::testing::HasSubstr("at most 32 MiB"));
+}
+
 TEST_F(TenantOffsets, a_mirror_that_was_paused_before_it_had_its_settings_commits_nothing) {
   define("t,g,h", true);
   EXPECT_EQ(commits(), "");

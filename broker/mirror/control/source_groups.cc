@@ -21,6 +21,16 @@ using GroupIds = std::span<const std::string>;
 constexpr size_t kGroupsAtOnce = 100, kGroupsMax = 100'000;
 constexpr int16_t kFetchOfOneGroup = 7, kOffsetsByName = 9;
 
+// The controller reads the groups of all mirrors, and a tenant chooses what its source answers.
+constexpr size_t kBytesOfTenantMax = 32 << 20;
+bool has_room(GroupReading& reading, size_t text_bytes) {
+  constexpr size_t kEntryBytes = 200;
+  reading.bytes_left -= std::min(reading.bytes_left, kEntryBytes + text_bytes);
+  if (reading.bytes_left == 0)
+    reading.outcome = Error{Errc::io, "the groups of a tenant's mirror can take at most 32 MiB"};
+  return reading.bytes_left > 0;
+}
+
 // Returns null unless the answer has the group's offsets.
 ReadGroup* take_group(GroupReading& reading, const std::string& name, int16_t error) {
   const auto group = reading.groups.find(name);
@@ -49,6 +59,8 @@ void take_offsets(GroupReading& reading, const std::string& name, int16_t error,
     if (group == nullptr || entry == reading.topics.end()) continue;
     for (const auto& one : topic.partitions) {
       if (!is_settled(reading, *group, name, entry->second->id, one.error_code) || one.committed_offset < 0) continue;
+      group->is_read = has_room(reading, one.metadata ? one.metadata->size() : 0);
+      if (!group->is_read) return;
       group->commits[{entry->second->id, PartitionIndex{one.partition_index}}] = {
           Offset{one.committed_offset}, LeaderEpoch{one.committed_leader_epoch}, one.metadata.value_or("")};
     }
@@ -56,7 +68,7 @@ void take_offsets(GroupReading& reading, const std::string& name, int16_t error,
 }
 
 Task<Status> read_offsets(Source& source, BrokerId broker, GroupIds names, GroupReading& reading) {
-  for (size_t at = 0; at < names.size();) {
+  for (size_t at = 0; at < names.size() && reading.bytes_left > 0;) {
     CO_TRY_ASSIGN(kafka_client::AsyncConnection* const connection, co_await source.connect(broker));
     CO_TRY_ASSIGN(const int16_t version,
                   connection->codec().version_for(protocol::ApiKey::offset_fetch, {2, kOffsetsByName}));
@@ -84,6 +96,8 @@ void take_share_offsets(GroupReading& reading, const protocol::DescribeShareGrou
       for (const auto& one : topic.partitions) {
         const PartitionId id{entry->second->id, PartitionIndex{one.partition_index}};
         if (!is_settled(reading, *group, told.group_id, id.first, one.error_code) || one.start_offset < 0) continue;
+        group->is_read = has_room(reading, 0);
+        if (!group->is_read) return;
         group->commits[id] = {Offset{one.start_offset}, kNoLeaderEpoch, ""};
         if (one.lag >= 0) group->lags[id] = one.lag;
       }
@@ -92,7 +106,7 @@ void take_share_offsets(GroupReading& reading, const protocol::DescribeShareGrou
 }
 
 Task<Status> read_share_offsets(Source& source, BrokerId broker, GroupIds names, GroupReading& reading) {
-  for (size_t at = 0; at < names.size();) {
+  for (size_t at = 0; at < names.size() && reading.bytes_left > 0;) {
     protocol::DescribeShareGroupOffsetsRequest request;
     while (at < names.size() && request.groups.size() < kGroupsAtOnce) {
       request.groups.emplace_back().group_id = names[at++];
@@ -127,6 +141,7 @@ Task<Status> read_groups_of(const Context& context, Source& source, BrokerId bro
     const bool is_selected = selected.contains(group.group_id), is_share = group.protocol_type == "share";
     if (group.protocol_type == "connect" || !(is_selected || (has_members && spec.may_see(group.group_id)))) continue;
     if (reading.groups.size() == kGroupsMax) co_return Error{Errc::io, "the source has more than 100,000 groups"};
+    if (!has_room(reading, 2 * group.group_id.size())) co_return reading.outcome;
     reading.groups[group.group_id] = {.is_share = is_share, .has_members = has_members, .is_selected = is_selected};
     (is_share ? asked.shares : asked.consumers).push_back(group.group_id);
   }
@@ -161,6 +176,7 @@ Task<Status> check_coordinators(const Watch& watch, Source& source, const Source
 Task<Done> read_groups(const Watch& watch, Source& source, const SourceView& view,
                        const std::map<std::string, bool>& expected, GroupReading& reading) {
   source.set_brokers(view.brokers);
+  if (source.access().spec.tenant_prefixes) reading.bytes_left = kBytesOfTenantMax;
   for (const auto& broker : view.brokers) {
     const Status read = co_await read_groups_of(watch.context, source, broker.first, reading);
     if (!read) reading.outcome = read;

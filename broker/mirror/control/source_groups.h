@@ -20,6 +20,7 @@ struct GroupReading {
   const std::set<Uuid>& final;                              // see follow_groups()
   std::map<std::string, ReadGroup> groups{};
   Status outcome = ok();
+  size_t bytes_left = SIZE_MAX;  // of memory for `groups`
 };
 
 // Reads all groups that the source lists. A source hides the groups that the mirror may not describe, so it also asks
