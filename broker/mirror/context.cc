@@ -31,6 +31,7 @@ Task<Status> Context::set_mirror(std::optional<Mirror> expected, std::optional<M
 }
 
 Task<Status> Context::step_topics(std::vector<metadata::StepTopics::Step> steps) const {
+  constexpr size_t kBytesMax = 2 << 20;  // a quarter of what the controller takes in one command
   std::erase_if(steps, [](const metadata::StepTopics::Step& step) { return step.expected == step.next; });
   const auto id_of = [](const metadata::StepTopics::Step& step) {
     return step.expected ? step.expected->id : step.next.value_or(MirroredTopic()).id;
@@ -38,10 +39,12 @@ Task<Status> Context::step_topics(std::vector<metadata::StepTopics::Step> steps)
   const metadata::ImagePointer before = image();
   for (auto next = steps.begin(); next != steps.end();) {
     metadata::StepTopics command;
-    for (size_t count = 0; next != steps.end(); ++next) {
+    for (size_t count = 0, bytes = 0; next != steps.end(); ++next) {
       const metadata::TopicImage* const topic = before->find_topic(id_of(*next));
       count += topic == nullptr ? 1 : topic->partitions.size();
-      if (!command.steps.empty() && count > metadata::kPartitionsPerCommandMax) break;
+      // Besides its entry, a step can write settings, which repeat the topic's name.
+      if (next->next) bytes += 3 * metadata::encode_value(*next->next).size();
+      if (!command.steps.empty() && (count > metadata::kPartitionsPerCommandMax || bytes > kBytesMax)) break;
       command.steps.push_back(std::move(*next));
     }
     auto is_applied = [id = id_of(command.steps.front()),
