@@ -117,6 +117,8 @@ TEST_F(AccessRules, the_schemas_and_saved_records_of_this_cluster_stay_closed) {
   EXPECT_THAT(choose_acls(spec, source, here_).created, IsEmpty());
   here_.copies.insert("_schemas");
   EXPECT_THAT(choose_acls(spec, source, here_).created, UnorderedElementsAre(allow("registry", "_schemas")));
+  EXPECT_THAT(choose_acls(spec, {{allow("ann", "*")}}, here_).created,
+              UnorderedElementsAre(allow("ann", "orders"), allow("ann", "shop")));
 }
 
 TEST_F(AccessRules, the_trash_of_this_cluster_stays_closed_also_if_a_copy_has_the_same_name) {

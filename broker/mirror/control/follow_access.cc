@@ -1,6 +1,7 @@
 // Copies the source's ACLs and quotas.
 #include <algorithm>
 #include <cmath>
+#include <iterator>
 
 #include "broker/metadata/config/schemas_config.h"
 #include "broker/metadata/image/quota_entities.h"
@@ -78,7 +79,8 @@ bool lacks_trust(const Watch& watch, const metadata::ClusterImage& image, const 
 
 // The source's records are also in future copies, in deleted ones, and in saved records, which have the ACLs of the
 // topic that they were saved from.
-Names names_to_guard(const Watch& watch, const metadata::ClusterImage& image, const Mirror& mirror, const Names& own) {
+Names names_to_guard(const Watch& watch, const Spec& spec, const metadata::ClusterImage& image, const Mirror& mirror,
+                     const Names& own) {
   Names names;
   const auto add = [&](std::string_view name) {
     if (!own.contains(name)) names.emplace(name);
@@ -86,15 +88,31 @@ Names names_to_guard(const Watch& watch, const metadata::ClusterImage& image, co
       if (!own.contains(*from)) names.emplace(*from);
     }
   };
+  // Saved records have no entry once they are complete, and can outlive their topic.
+  const auto add_if_left_behind = [&](std::string_view name) {
+    const auto from = acl::topic_of_saved(name);
+    if (from && image.find_topic(*from) == nullptr && spec.has_topic(*from)) add(name);
+  };
   for (const auto& each : watch.coming_copies) add(each.first);
+  for (const auto& each : image.topics()) add_if_left_behind(each.first);
   for (const MirroredTopic* const entry : topics_of(image, mirror.name)) {
     if (acl::topic_of_saved(entry->name) && image.find_topic(entry->id) != nullptr) add(entry->name);
   }
   for (const auto& [id, topic] : recovery_of(image).trash) {
     const auto origin = topic->config.find(metadata::kDeletedCopyOf);
     if (origin != topic->config.end() && origin->second == mirror.source_cluster) add(topic->name);
+    add_if_left_behind(topic->name);
   }
   return names;
+}
+
+// For saved records whose topic is not among AccessHere::own_topics: the registry's, or one whose name was shortened.
+bool has_own_origin(const metadata::ClusterImage& image, const Mirror& mirror, std::string_view saved,
+                    std::string_view stem) {
+  if (stem != metadata::kSchemasTopic && saved.size() < acl::kShortenedSavedBytes) return false;
+  return std::ranges::none_of(topics_of(image, mirror.name), [&](const MirroredTopic* entry) {
+    return stem == metadata::kSchemasTopic ? entry->name == stem : entry->name.starts_with(stem);
+  });
 }
 
 AccessHere access_here(const Watch& watch, const Spec& spec, const metadata::ClusterImage& image,
@@ -106,7 +124,9 @@ AccessHere access_here(const Watch& watch, const Spec& spec, const metadata::Clu
     // The patterns cover the first two at the source as well, and the authorizer protects the third like its topic.
     if (!is_of_mirror && (metadata::is_internal_topic(name) || name == metadata::kSchemasTopic)) continue;
     if (const auto original = acl::topic_of_saved(name)) {
-      if (here.own_topics.contains(*original) && !here.promoted.contains(*original)) here.own_topics.insert(name);
+      if ((here.own_topics.contains(*original) && !here.promoted.contains(*original)) ||
+          (!is_of_mirror && has_own_origin(image, mirror, name, *original)))
+        here.own_topics.insert(name);
       continue;
     }
     const bool is_copy = is_of_mirror && entry->role() == metadata::MirrorRole::copy;
@@ -119,7 +139,7 @@ AccessHere access_here(const Watch& watch, const Spec& spec, const metadata::Clu
   for (const Acl& acl : mirror.acls) {
     if (!image.acls || image.acls->all.find(acl) == nullptr) here.deleted.insert(acl);
   }
-  here.coming = names_to_guard(watch, image, mirror, here.own_topics);
+  here.coming = names_to_guard(watch, spec, image, mirror, here.own_topics);
   here.is_copied_by_source = watch.is_copied_by_source;
   here.is_source_administrator = watch.is_source_administrator || has_yielded(image, mirror.name);
   size_t others = 0;
@@ -136,6 +156,26 @@ AccessHere access_here(const Watch& watch, const Spec& spec, const metadata::Clu
 
 Task<Status> change(const Context& context, metadata::ChangeMirrors command) {
   return context.change(std::move(command), [](const metadata::ClusterImage&) { return true; });
+}
+
+// A limit that refuses the whole change must not keep a permission alive. So this falls back to the changes that only
+// take access away, and then to the revocations alone, which need no room. It returns the first error.
+Task<Status> change_or_revoke(const Context& context, metadata::FollowAcls command, const std::set<Acl>& copied) {
+  Task<Status> changing = change(context, {command});
+  const Status whole = co_await changing;
+  if (whole || (whole.error().code != Errc::conflict && whole.error().code != Errc::message_too_large)) co_return whole;
+  std::ranges::copy_if(copied, std::back_inserter(command.kept), [](const Acl& acl) { return !acl.allows; });
+  std::ranges::copy(command.created, std::back_inserter(command.kept));
+  const std::set<Acl> at_source(command.kept.begin(), command.kept.end());
+  std::erase_if(command.revoked, [&](const Acl& acl) { return at_source.contains(acl); });
+  std::erase_if(command.created, [](const Acl& acl) { return acl.allows; });
+  std::erase_if(command.kept, [&](const Acl& acl) { return !copied.contains(acl); });
+  for (int attempt = 0; attempt < 2; ++attempt, command.created.clear()) {
+    Task<Status> revoking = change(context, {command});
+    const Status revoked = co_await revoking;
+    if (revoked) break;
+  }
+  co_return whole;
 }
 
 std::optional<metadata::QuotaEntity> entity_of(const Spec& spec,
@@ -213,7 +253,7 @@ Task<Status> follow_acls(Watch& watch, Source& source) {
       if (acl && acl->type != metadata::ResourceType::cluster) command.revoked.push_back(*std::move(acl));
     }
   }
-  Task<Status> changed = change(watch.context, {std::move(command)});
+  Task<Status> changed = change_or_revoke(watch.context, std::move(command), here.copied);
   CO_TRY(co_await changed);
   watch.narrowed_acls = std::move(choice.narrowed);
   watch.closed_copies = std::move(choice.closed);

@@ -37,6 +37,18 @@ class FollowedAccess : public ControlTest {
     return status_of(watch_, *context_.image(), false);
   }
 
+  std::vector<std::string> created_names() {
+    std::vector<std::string> names;
+    context_.change_metadata = [&](const metadata::ChangeMirrors& command, const auto& done) {
+      if (const auto* const acls = std::get_if<metadata::FollowAcls>(&command.change)) {
+        for (const metadata::Acl& acl : acls->created) names.push_back(acl.name);
+      }
+      done(ok());
+    };
+    round();
+    return names;
+  }
+
   const metadata::Acl denial_{.name = "t", .principal = "User:eve", .host = "*", .allows = false};
   MirroredTopic copy_{.id = Uuid::from_random(3, 4), .name = "u", .mirror = "m"};
   std::vector<bool> trusts_;
@@ -101,21 +113,60 @@ TEST_F(FollowedAccess, a_copy_of_saved_records_gets_its_part_of_a_wide_denial) {
   create(saved.name, saved.id, 1);
   put(saved);
   acls_at_source_ = {{.name = "*", .principal = "Group:interns", .host = "*", .allows = false}};
-  std::vector<std::string> names;
-  context_.change_metadata = [&](const metadata::ChangeMirrors& command, const auto& done) {
-    if (const auto* const acls = std::get_if<metadata::FollowAcls>(&command.change)) {
-      for (const metadata::Acl& acl : acls->created) names.push_back(acl.name);
-    }
-    done(ok());
-  };
-  round();
-  EXPECT_THAT(names, ElementsAre("old", saved.name, "u"));
+  EXPECT_THAT(created_names(), ElementsAre("old", saved.name, "u"));
   MirroredTopic promoted = saved;
   promoted.stage = Stage::promoted;
   put(promoted);
-  names.clear();
-  round();
-  EXPECT_THAT(names, ElementsAre("old", saved.name, "u"));
+  EXPECT_THAT(created_names(), ElementsAre("old", saved.name, "u"));
+}
+
+TEST_F(FollowedAccess, saved_records_keep_their_part_of_a_wide_denial_after_their_topic_is_gone) {
+  create("old.diverged.1798829169", Uuid::from_random(5, 6), 1);
+  acls_at_source_ = {{.name = "*", .principal = "Group:interns", .host = "*", .allows = false}};
+  EXPECT_THAT(created_names(), ElementsAre("old", "old.diverged.1798829169", "u"));
+}
+
+TEST_F(FollowedAccess, an_exact_name_opens_no_saved_records_of_this_cluster) {
+  uint64_t id = 6;
+  for (const std::string& name :
+       {std::string("_schemas.diverged.1798829169"), std::string(229, 'x') + ".diverged.1798829169"}) {
+    create(name, Uuid::from_random(5, ++id), 1);
+    acls_at_source_.push_back({.name = name, .principal = "Group:dev", .host = "*"});
+  }
+  EXPECT_THAT(created_names(), IsEmpty());
+}
+
+TEST_F(FollowedAccess, a_revocation_arrives_although_the_whole_change_is_refused) {
+  const metadata::Acl revoked{.name = "u", .principal = "Group:audit", .host = "*"},
+      kept{.name = "u", .principal = "User:a", .host = "*"};
+  const metadata::Acl lifted{.name = "u", .principal = "User:eve", .host = "*", .allows = false};
+  copy_access({revoked, kept, lifted});
+  acls_at_source_ = {kept, {.name = "u", .principal = "User:new", .host = "*"}};
+  std::vector<metadata::Acl> remaining;
+  context_.change_metadata = [&](const metadata::ChangeMirrors& command, const auto& done) {
+    const auto* const acls = std::get_if<metadata::FollowAcls>(&command.change);
+    if (acls != nullptr && !acls->created.empty()) return done(Errc::message_too_large);
+    if (acls != nullptr) remaining = acls->kept;
+    done(ok());
+  };
+  EXPECT_TRUE(run(watch_.prepare(source_)));
+  EXPECT_FALSE(run(follow_access(watch_, source_)));
+  EXPECT_THAT(remaining, ::testing::UnorderedElementsAre(kept, lifted));
+}
+
+TEST_F(FollowedAccess, the_steps_of_many_long_names_are_split_into_commands) {
+  std::vector<metadata::StepTopics::Step> steps;
+  for (uint64_t i = 1; i <= 10'000; ++i)
+    steps.push_back({std::nullopt, MirroredTopic{.id = Uuid::from_random(9, i), .name = std::string(249, 't')}});
+  size_t largest = 0;
+  context_.change_metadata = [&](const metadata::ChangeMirrors& command, const auto& done) {
+    const auto& some = std::get<metadata::StepTopics>(command.change).steps;
+    largest = std::max(largest, some.size());
+    put(some.front().next.value_or(MirroredTopic()));
+    done(ok());
+  };
+  EXPECT_TRUE(run(context_.step_topics(steps)));
+  EXPECT_LT(largest, 3'000U);
 }
 
 TEST_F(FollowedAccess, a_source_that_has_no_acls_holds_up_nothing) {
