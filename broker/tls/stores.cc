@@ -35,7 +35,8 @@ bool is_too_costly(const PemBlock& key, const Store& store) {
   ERR_clear_error();
   const int type = key.label.starts_with("DSA") ? EVP_PKEY_DSA : EVP_PKEY_type(OBJ_obj2nid(algorithm));
   if (type != EVP_PKEY_DSA && type != EVP_PKEY_DH && type != EVP_PKEY_DHX) return false;
-  return key.der.size() > (info ? kBytesMax : 2 * kBytesMax) || store.keys.size() > 2;
+  const auto is_alike = [type](const Key& one) { return EVP_PKEY_get_base_id(one.get()) == type; };
+  return key.der.size() > (info ? kBytesMax : 2 * kBytesMax) || std::ranges::count_if(store.keys, is_alike) > 2;
 }
 
 Status add_block(const PemBlock& block, const std::string* password, Store& store) {
@@ -51,7 +52,7 @@ Status add_block(const PemBlock& block, const std::string* password, Store& stor
   } else if (block.label.ends_with("PRIVATE KEY") && password != nullptr) {
     if (store.keys.size() == kKeysMax) return bad_store("the keystore has more than 100 private keys");
     if (is_too_costly(block, store))
-      return bad_store("a DSA key can have at most 4,096 bits, and must be among the first three keys");
+      return bad_store("a keystore can have three DSA keys, with at most 4,096 bits each");
     // Without a callback, OpenSSL takes the last argument for the password.
     store.keys.emplace_back(
         PEM_read_bio_PrivateKey(reader_of(text).get(), nullptr, nullptr, const_cast<char*>(password->c_str())));
@@ -107,7 +108,11 @@ Result<Store> read_store(std::string_view content, const std::string& password, 
 }
 
 std::vector<Certificate> certificates_in(std::string_view pem) {
-  return read_store(pem, {}, nullptr).value_or({}).certificates;
+  // Not PKCS #12, in which the author chooses how long the check of the password takes.
+  const Result<std::vector<PemBlock>> blocks = pem_blocks(pem);
+  if (!blocks || !blocks->empty()) return read_store(pem, {}, nullptr).value_or({}).certificates;
+  Store store;
+  return add_der(pem, store) ? std::move(store.certificates) : std::vector<Certificate>();
 }
 
 std::vector<std::string> hosts_of(const X509& certificate) {

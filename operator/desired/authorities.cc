@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "broker/base/numbers.h"
+#include "broker/tls/pem.h"
 #include "operator/desired/recent_results.h"
 
 namespace millrace::desired {
@@ -13,7 +14,14 @@ namespace {
 constexpr Timestamp kSkewMs = 3'600'000;  // certificates begin earlier, because clocks differ
 constexpr size_t kHostsMax = 500;         // up to which a certificate keeps the hosts of its predecessor
 
-Result<tls::KeyPair> read_pair(const std::string& keystore) { return tls::read_keystore(keystore); }
+// Tenants can write some of these Secrets, and an encrypted key or PKCS #12 chooses how long its decryption takes.
+Result<tls::KeyPair> read_pair(const std::string& keystore) {
+  TRY_ASSIGN(const std::vector<tls::PemBlock> blocks, tls::pem_blocks(keystore));
+  const auto is_encrypted = [](const tls::PemBlock& block) { return block.label.starts_with("ENCRYPTED"); };
+  if (blocks.empty() || std::ranges::any_of(blocks, is_encrypted))
+    return Error{Errc::invalid_config, "the key and its certificate must be PEM text that is not encrypted"};
+  return tls::read_keystore(keystore);
+}
 std::vector<tls::CertificateFacts> read_facts(const std::string& chain) { return tls::facts_of(chain); }
 // `both` is a chain, a null character, and the trusted certificates.
 bool read_trust(const std::string& both) {

@@ -15,9 +15,7 @@ constexpr size_t kSubjectBytesMax = 100;
 Result<UserCertificate> user_certificate(const SecretData& present, const Authority& authority,
                                          const UserCertificateFacts& facts) {
   const std::string last_chain = present.get("user.crt");
-  std::string last = present.get("user.key") + last_chain;
-  // A tenant can write this Secret, and an encrypted key or PKCS #12 chooses how long its decryption takes.
-  if (last.find("-----BEGIN ") == std::string::npos || last.find("ENCRYPTED") != std::string::npos) last.clear();
+  const std::string last = present.get("user.key") + last_chain;
   std::string pem;
   if (facts.rotates || !is_current(last, authority, facts.now_ms)) {
     TRY_ASSIGN(pem, certified("", {facts.uid}, authority, facts.days, facts.now_ms));

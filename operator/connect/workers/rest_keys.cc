@@ -8,6 +8,7 @@
 #include "broker/tls/crypto.h"
 #include "broker/tls/issuing.h"
 #include "broker/tls/openssl.h"
+#include "operator/desired/authorities.h"
 #include "operator/desired/recent_results.h"
 #include "operator/kube/http/access.h"
 #include "operator/kube/http/tls.h"
@@ -59,7 +60,7 @@ Result<RestKeys> renewed_keys(RestKeys present, const std::string& domain, Times
   const std::vector<std::string> hosts{"*." + domain};
   const std::vector<tls::CertificateFacts> facts = desired::recently_read<read_facts>(present.certificate);
   if (!present.store.empty() && facts.size() == 1 && facts[0].hosts == hosts &&
-      now_ms < facts[0].expires_ms - kKeyRenewalMs) {
+      now_ms < facts[0].expires_ms - kKeyRenewalMs && desired::pair_in(present.key + present.certificate)) {
     return present;
   }
   const tls::Application application{"connect", "millrace", now_ms - kKeyDayMs, now_ms + kKeyLifeMs, hosts};
