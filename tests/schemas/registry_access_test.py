@@ -74,8 +74,9 @@ class Access(security_test.SecureTest):
         admin.ok("PUT", "/config/shop.door", alias="bank.p")
         self.assertEqual([admin.code("GET", f"/subjects/shop.door/versions/1{query}") for query in ("", "?forTenant=true")], [200, 40401])
         self.assertEqual(admin.code("DELETE", "/subjects/shop.door?forTenant=true"), 40401)
-        admin.ok("POST", "/subjects/shop.door/versions?forTenant=true", schema="message M {}", schemaType="PROTOBUF")
-        self.assertEqual(admin.get("/subjects/shop.door/versions/1?forTenant=true")["schema"], "message M {}")
+        self.assertEqual(admin.code("POST", "/subjects/shop.door/versions?forTenant=true", schema="message M {}", schemaType="PROTOBUF"), 40301)
+        admin.ok("POST", "/subjects/shop.p/versions?forTenant=true", schema="message M {}", schemaType="PROTOBUF")
+        self.assertEqual(admin.get("/subjects/shop.p/versions/1")["schema"], "message M {}")
         self.assertEqual(admin.get("/subjects/bank.p/versions"), [1])
 
     def test_a_tenant_can_fill_only_its_share(self):

@@ -200,6 +200,9 @@ Result<std::string> register_version(Call& call) {
   Candidate candidate(call, call.subject());
   const std::string& subject = call.changed = candidate.subject();
   TRY(call.require(Operation::write, subject));
+  if (call.is_for_tenant() && call.store.resolve(subject) != subject)
+    return call.fail(Code::forbidden, "Subject '" + subject +
+                                          "' is an alias. Name the subject that it stands for, or remove the alias.");
   TRY_ASSIGN(const JsonNode request, call.json_body());
   TRY_ASSIGN(const int32_t id, wanted_number(call, request, "id", Code::not_permitted));
   TRY_ASSIGN(const int32_t number, wanted_number(call, request, "version", Code::invalid_version));
