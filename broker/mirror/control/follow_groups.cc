@@ -16,8 +16,20 @@ constexpr Duration kFailedSearchPause = std::chrono::seconds(5);  // In a search
 
 void note_vanished(Watch& watch, const std::string& group, const PartitionId& partition) {
   constexpr size_t kVanishedMax = 100'000;  // A former primary keeps the others.
-  if (watch.vanished_offsets.size() < kVanishedMax) watch.vanished_offsets.emplace(group, partition);
+  constexpr size_t kUsualNameBytes = 256;
+  if (watch.vanished_offsets.size() < kVanishedMax / (1 + group.size() / kUsualNameBytes))
+    watch.vanished_offsets.emplace(group, partition);
   watch.looks_for_deleted_groups = true;
+}
+
+// Failed readings add groups and remove none, so a tenant's source could otherwise pile them up.
+void forget_if_too_many(Watch& watch) {
+  size_t bytes = 0;
+  for (const auto& [name, group] : watch.groups) {
+    bytes += sizeof(group) + name.size();
+    for (const auto& each : group.positions) bytes += sizeof(each) + each.second.at_source.metadata.size();
+  }
+  if (bytes > 2 * kGroupBytesOfTenantMax) watch.groups.clear();
 }
 
 void remember(Watch& watch, GroupReading& reading) {
@@ -349,6 +361,7 @@ Task<Status> follow_groups(Watch& watch, Source& source, const SourceView& view,
   const metadata::ImagePointer now = watch.context.image();
   const Mirror* const mirror = find_mirror(*now, watch.name);
   if (mirror == nullptr || (mirror->is_paused && final.empty())) co_return ok();
+  if (!reading.outcome && source.access().spec.tenant_prefixes) forget_if_too_many(watch);
   remember(watch, reading);
   std::erase_if(watch.groups, [&](const auto& each) { return !source.access().spec.may_see(each.first); });
   CO_TRY(co_await commit_groups(watch, reading, deleted, *survey));

@@ -141,6 +141,19 @@ TEST_F(TenantOffsets, the_answers_of_the_source_take_limited_memory) {
   EXPECT_THAT(outcome_.error().context, ::testing::HasSubstr("at most 32 MiB"));
 }
 
+TEST_F(TenantOffsets, the_groups_of_failed_readings_do_not_pile_up) {
+  define("t,g,h", false);
+  for (int i = 0; i < 70; ++i)
+    watch_.groups["g" + std::to_string(i)].positions[{id_, PartitionIndex{0}}].at_source.metadata.resize(1 << 20);
+  server_.serve<protocol::ListGroupsRequest>([](const auto&) {
+    protocol::ListGroupsResponse response;
+    response.error_code = protocol::wire(protocol::ErrorCode::coordinator_not_available);
+    return response;
+  });
+  commits();
+  EXPECT_EQ(watch_.groups.size(), 0U);
+}
+
 TEST_F(TenantOffsets, a_mirror_that_was_paused_before_it_had_its_settings_commits_nothing) {
   define("t,g,h", true);
   EXPECT_EQ(commits(), "");

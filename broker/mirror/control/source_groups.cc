@@ -21,8 +21,6 @@ using GroupIds = std::span<const std::string>;
 constexpr size_t kGroupsAtOnce = 100, kGroupsMax = 100'000;
 constexpr int16_t kFetchOfOneGroup = 7, kOffsetsByName = 9;
 
-// The controller reads the groups of all mirrors, and a tenant chooses what its source answers.
-constexpr size_t kBytesOfTenantMax = 32 << 20;
 bool has_room(GroupReading& reading, size_t text_bytes) {
   constexpr size_t kEntryBytes = 200;
   reading.bytes_left -= std::min(reading.bytes_left, kEntryBytes + text_bytes);
@@ -176,7 +174,7 @@ Task<Status> check_coordinators(const Watch& watch, Source& source, const Source
 Task<Done> read_groups(const Watch& watch, Source& source, const SourceView& view,
                        const std::map<std::string, bool>& expected, GroupReading& reading) {
   source.set_brokers(view.brokers);
-  if (source.access().spec.tenant_prefixes) reading.bytes_left = kBytesOfTenantMax;
+  if (source.access().spec.tenant_prefixes) reading.bytes_left = kGroupBytesOfTenantMax;
   for (const auto& broker : view.brokers) {
     const Status read = co_await read_groups_of(watch.context, source, broker.first, reading);
     if (!read) reading.outcome = read;

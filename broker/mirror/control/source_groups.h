@@ -15,6 +15,9 @@ struct ReadGroup {
   std::map<PartitionId, int64_t> lags{};  // of a share group, if the source tells them
 };
 
+// The controller reads the groups of all mirrors, and a tenant chooses what its source answers.
+inline constexpr size_t kGroupBytesOfTenantMax = 32 << 20;
+
 struct GroupReading {
   std::map<std::string_view, const MirroredTopic*> topics;  // whose offsets count, by name
   const std::set<Uuid>& final;                              // see follow_groups()
