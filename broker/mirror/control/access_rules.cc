@@ -283,14 +283,14 @@ class Chooser {
   bool narrow(const Acl& pattern, const Names& names, bool is_created, bool are_prefixes = false) {
     for (auto at = names.lower_bound(stem_of(pattern)); at != names.end() && covers(pattern, *at); ++at) {
       if (pattern.allows && here_.trashed.contains(*at) && is_created) continue;
-      if (pattern.allows && has_other_teams_ && *at == metadata::kSchemasTopic) {
+      Acl part = pattern;
+      part.is_prefix = are_prefixes;
+      part.name = *at;
+      if (pattern.allows && has_other_teams_ && *at == metadata::kSchemasTopic && !here_.copied.contains(part)) {
         choice_.problem = "a permission of " + pattern.principal + " is left out for " + *at +
                           ", which will have the schemas of this cluster's own topics too";
         continue;
       }
-      Acl part = pattern;
-      part.is_prefix = are_prefixes;
-      part.name = *at;
       if (!chosen_.contains(part) && (parts_left_ == 0 || !reserve_room(part, is_created))) {
         unfinished_.insert(normalized(pattern));
         choice_.problem = "a pattern of " + pattern.principal + " on " + pattern.name +

@@ -80,7 +80,8 @@ bool lacks_trust(const Watch& watch, const metadata::ClusterImage& image, const 
 // The source's records are also in future copies, in deleted ones, and in saved records, which have the ACLs of the
 // topic that they were saved from.
 Names names_to_guard(const Watch& watch, const Spec& spec, const metadata::ClusterImage& image, const Mirror& mirror,
-                     const Names& own) {
+                     const AccessHere& here) {
+  const Names& own = here.own_topics;
   Names names;
   const auto add = [&](std::string_view name) {
     if (!own.contains(name)) names.emplace(name);
@@ -91,7 +92,7 @@ Names names_to_guard(const Watch& watch, const Spec& spec, const metadata::Clust
   // Saved records have no entry once they are complete, and can outlive their topic.
   const auto add_if_left_behind = [&](std::string_view name) {
     const auto from = acl::topic_of_saved(name);
-    if (from && image.find_topic(*from) == nullptr && spec.has_topic(*from)) add(name);
+    if (from && image.find_topic(*from) == nullptr && !here.trashed.contains(*from) && spec.has_topic(*from)) add(name);
   };
   for (const auto& each : watch.coming_copies) add(each.first);
   for (const auto& each : image.topics()) add_if_left_behind(each.first);
@@ -106,32 +107,36 @@ Names names_to_guard(const Watch& watch, const Spec& spec, const metadata::Clust
   return names;
 }
 
-// For saved records whose topic is not among AccessHere::own_topics: the registry's, or one whose name was shortened.
-bool has_own_origin(const metadata::ClusterImage& image, const Mirror& mirror, std::string_view saved,
-                    std::string_view stem) {
-  if (stem != metadata::kSchemasTopic && saved.size() < acl::kShortenedSavedBytes) return false;
-  return std::ranges::none_of(topics_of(image, mirror.name), [&](const MirroredTopic* entry) {
-    return stem == metadata::kSchemasTopic ? entry->name == stem : entry->name.starts_with(stem);
-  });
+// Whether the records were saved from a topic of this cluster. A long name has lost the end of that topic's name.
+bool is_saved_from_own(const AccessHere& here, std::string_view saved, std::string_view stem) {
+  const auto has_one = [&](const Names& names) {
+    const auto first = names.lower_bound(stem);
+    return first != names.end() && first->starts_with(stem);
+  };
+  if (here.own_topics.contains(stem) && !here.promoted.contains(stem)) return true;
+  if (stem == metadata::kSchemasTopic) return !here.copies.contains(stem) && !here.promoted.contains(stem);
+  return saved.size() >= acl::kShortenedSavedBytes && has_one(here.own_topics) && !has_one(here.promoted);
 }
 
 AccessHere access_here(const Watch& watch, const Spec& spec, const metadata::ClusterImage& image,
                        const Mirror& mirror) {
   AccessHere here{.trashed = own_trash(watch, image, mirror), .copied = {mirror.acls.begin(), mirror.acls.end()}};
+  std::vector<std::pair<std::string_view, std::string_view /*stem*/>> saved;
   for (const auto& [name, topic] : image.topics()) {
     const MirroredTopic* const entry = find_mirrored(image, topic->id);
     const bool is_of_mirror = entry != nullptr && entry->mirror == mirror.name;
     // The patterns cover the first two at the source as well, and the authorizer protects the third like its topic.
     if (!is_of_mirror && (metadata::is_internal_topic(name) || name == metadata::kSchemasTopic)) continue;
     if (const auto original = acl::topic_of_saved(name)) {
-      if ((here.own_topics.contains(*original) && !here.promoted.contains(*original)) ||
-          (!is_of_mirror && has_own_origin(image, mirror, name, *original)))
-        here.own_topics.insert(name);
+      saved.emplace_back(name, *original);
       continue;
     }
     const bool is_copy = is_of_mirror && entry->role() == metadata::MirrorRole::copy;
     (is_copy ? here.copies : here.own_topics).insert(name);
     if (is_of_mirror && !is_copy) here.promoted.insert(name);
+  }
+  for (const auto& [name, stem] : saved) {
+    if (is_saved_from_own(here, name, stem)) here.own_topics.emplace(name);
   }
   for (const auto& each : watch.groups) {
     if (spec.has_group(each.first)) here.groups.insert(each.first);
@@ -139,7 +144,7 @@ AccessHere access_here(const Watch& watch, const Spec& spec, const metadata::Clu
   for (const Acl& acl : mirror.acls) {
     if (!image.acls || image.acls->all.find(acl) == nullptr) here.deleted.insert(acl);
   }
-  here.coming = names_to_guard(watch, spec, image, mirror, here.own_topics);
+  here.coming = names_to_guard(watch, spec, image, mirror, here);
   here.is_copied_by_source = watch.is_copied_by_source;
   here.is_source_administrator = watch.is_source_administrator || has_yielded(image, mirror.name);
   size_t others = 0;
@@ -158,13 +163,26 @@ Task<Status> change(const Context& context, metadata::ChangeMirrors command) {
   return context.change(std::move(command), [](const metadata::ClusterImage&) { return true; });
 }
 
+// Whether a wildcard or prefix among `acls` covers this one, and is otherwise the same.
+bool is_covered(Acl acl, const std::set<Acl>& acls) {
+  for (acl.is_prefix = true; !acl.name.empty(); acl.name.pop_back()) {
+    if (acls.contains(acl)) return true;
+  }
+  acl.is_prefix = false;
+  acl.name = "*";
+  return acls.contains(acl);
+}
+
 // A limit that refuses the whole change must not keep a permission alive. So this falls back to the changes that only
 // take access away, and then to the revocations alone, which need no room. It returns the first error.
 Task<Status> change_or_revoke(const Context& context, metadata::FollowAcls command, const std::set<Acl>& copied) {
   Task<Status> changing = change(context, {command});
   const Status whole = co_await changing;
   if (whole || (whole.error().code != Errc::conflict && whole.error().code != Errc::message_too_large)) co_return whole;
-  std::ranges::copy_if(copied, std::back_inserter(command.kept), [](const Acl& acl) { return !acl.allows; });
+  // The parts of a pattern stay until the pattern itself replaces them.
+  const std::set<Acl> wanted(command.created.begin(), command.created.end());
+  std::ranges::copy_if(copied, std::back_inserter(command.kept),
+                       [&](const Acl& acl) { return !acl.allows || is_covered(acl, wanted); });
   std::ranges::copy(command.created, std::back_inserter(command.kept));
   const std::set<Acl> at_source(command.kept.begin(), command.kept.end());
   std::erase_if(command.revoked, [&](const Acl& acl) { return at_source.contains(acl); });

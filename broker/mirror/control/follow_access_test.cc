@@ -128,6 +128,7 @@ TEST_F(FollowedAccess, saved_records_keep_their_part_of_a_wide_denial_after_thei
 
 TEST_F(FollowedAccess, an_exact_name_opens_no_saved_records_of_this_cluster) {
   uint64_t id = 6;
+  create(std::string(238, 'x'), Uuid::from_random(5, id), 1);
   for (const std::string& name :
        {std::string("_schemas.diverged.1798829169"), std::string(229, 'x') + ".diverged.1798829169"}) {
     create(name, Uuid::from_random(5, ++id), 1);
