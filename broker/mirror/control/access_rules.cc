@@ -142,6 +142,7 @@ class Chooser {
       if (acl.allows && (here_.copied.contains(acl) || is_selected(acl))) take_permission(acl);
     }
     keep_copied_parts();
+    keep_deleted_permissions();
     for (const auto& [acl, is_created] : chosen_) {
       if ((!is_created && !here_.copied.contains(acl)) || here_.deleted.contains(acl)) continue;
       permissions_.add(acl);
@@ -304,6 +305,17 @@ class Chooser {
     return true;
   }
 
+  // The list is the only record of a deletion here, and a part would otherwise leave it together with its topic.
+  void keep_deleted_permissions() {
+    std::set<Acl> at_source;
+    for (const Acl& acl : source_.valid) {
+      if (acl.allows && !here_.deleted.empty()) at_source.insert(normalized(acl));
+    }
+    for (const Acl& acl : here_.deleted) {
+      if (acl.allows && is_among(normalized(acl), at_source)) choose(acl, false);
+    }
+  }
+
   // A lack of room must not look like a revocation.
   void keep_copied_parts() {
     if (unfinished_.empty()) return;
@@ -405,7 +417,7 @@ class Chooser {
       if (!acl.allows && need != Need::none) note_exposed(acl);
     }
     for (auto& [need, acl, is_created] : all) {
-      if (acl.allows && missing_denials_.has(acl)) continue;
+      if (acl.allows && missing_denials_.has(acl) && !here_.deleted.contains(acl)) continue;
       (is_created ? choice_.created : choice_.kept).push_back(std::move(acl));
     }
   }

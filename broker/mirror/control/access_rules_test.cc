@@ -40,6 +40,13 @@ TEST_F(AccessRules, a_pattern_comes_with_the_denials_that_limit_it) {
               UnorderedElementsAre(allow("ann", "*"), deny("ann", "pay>"), deny("*", "hr")));
 }
 
+TEST_F(AccessRules, a_part_that_was_deleted_here_stays_listed_while_its_topic_is_gone) {
+  here_.own_topics = {"private"};
+  here_.copied = here_.deleted = {allow("ann", "purged")};
+  EXPECT_THAT(choose({{allow("ann", "*")}}).kept, ::testing::Contains(allow("ann", "purged")));
+  EXPECT_THAT(choose({}).kept, IsEmpty());
+}
+
 TEST_F(AccessRules, a_coming_copy_gets_its_part_of_a_wide_denial) {
   here_.own_topics = {"private"};
   here_.coming = {"shop2"};
