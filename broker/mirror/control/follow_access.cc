@@ -175,7 +175,9 @@ bool is_covered(Acl acl, const std::set<Acl>& acls) {
 
 // A limit that refuses the whole change must not keep a permission alive. So this falls back to the changes that only
 // take access away, and then to the revocations alone, which need no room. It returns the first error.
-Task<Status> change_or_revoke(const Context& context, metadata::FollowAcls command, const std::set<Acl>& copied) {
+Task<Status> change_or_revoke(Watch& watch, uint64_t reading, metadata::FollowAcls command,
+                              const std::set<Acl>& copied) {
+  const Context& context = watch.context;
   Task<Status> changing = change(context, {command});
   const Status whole = co_await changing;
   if (whole || (whole.error().code != Errc::conflict && whole.error().code != Errc::message_too_large)) co_return whole;
@@ -188,7 +190,7 @@ Task<Status> change_or_revoke(const Context& context, metadata::FollowAcls comma
   std::erase_if(command.revoked, [&](const Acl& acl) { return at_source.contains(acl); });
   std::erase_if(command.created, [](const Acl& acl) { return acl.allows; });
   std::erase_if(command.kept, [&](const Acl& acl) { return !copied.contains(acl); });
-  for (int attempt = 0; attempt < 2; ++attempt, command.created.clear()) {
+  for (int attempt = 0; attempt < 2 && watch.acl_readings.may_apply(reading); ++attempt, command.created.clear()) {
     Task<Status> revoking = change(context, {command});
     const Status revoked = co_await revoking;
     if (revoked) break;
@@ -231,10 +233,12 @@ Quotas quotas_in(const Spec& spec, const protocol::DescribeClientQuotasResponse&
 }
 
 Task<Status> follow_quotas(Watch& watch, Source& source) {
+  const uint64_t reading = watch.quota_readings.begin();
   const protocol::DescribeClientQuotasRequest request;
   CO_TRY_ASSIGN(const protocol::DescribeClientQuotasResponse response,
                 co_await source.call(Source::kAnyBroker, request));
   CO_TRY(check_code(response.error_code, "reading the quotas", response.error_message));
+  if (!watch.quota_readings.may_apply(reading)) co_return ok();
   metadata::FollowQuotas command{watch.name, quotas_in(source.access().spec, response), watch.is_source_administrator};
   Task<Status> changed = change(watch.context, {std::move(command)});
   co_return co_await changed;
@@ -243,9 +247,18 @@ Task<Status> follow_quotas(Watch& watch, Source& source) {
 }  // namespace
 
 Task<Status> follow_acls(Watch& watch, Source& source) {
-  // The list comes first. An ACL that is deleted and created again between the two calls is then among the ACLs.
-  CO_TRY_ASSIGN(const std::vector<Response::MirrorStatus> mirrors, co_await mirrors_at_source(watch, source));
-  CO_TRY_ASSIGN(const SourceAcls acls, co_await read_acls(source));
+  constexpr int kAttemptsMax = 3;
+  std::vector<Response::MirrorStatus> mirrors;
+  SourceAcls acls;
+  uint64_t reading = 0;
+  // The caller relies on this pass, so an outdated one reads again.
+  for (int attempt = 0; attempt == 0 || !watch.acl_readings.may_apply(reading); ++attempt) {
+    if (attempt == kAttemptsMax) co_return Errc::conflict;
+    // The list comes first. An ACL that is deleted and created again between the two calls is then among the ACLs.
+    CO_TRY_ASSIGN(mirrors, co_await mirrors_at_source(watch, source));
+    reading = watch.acl_readings.begin();
+    CO_TRY_ASSIGN(acls, co_await read_acls(source));
+  }
   const metadata::ImagePointer image = watch.context.image();
   const Mirror* const mirror = find_mirror(*image, watch.name);
   if (mirror == nullptr) co_return Errc::conflict;
@@ -271,7 +284,7 @@ Task<Status> follow_acls(Watch& watch, Source& source) {
       if (acl && acl->type != metadata::ResourceType::cluster) command.revoked.push_back(*std::move(acl));
     }
   }
-  Task<Status> changed = change_or_revoke(watch.context, std::move(command), here.copied);
+  Task<Status> changed = change_or_revoke(watch, reading, std::move(command), here.copied);
   CO_TRY(co_await changed);
   watch.narrowed_acls = std::move(choice.narrowed);
   watch.closed_copies = std::move(choice.closed);

@@ -170,6 +170,18 @@ TEST_F(FollowedAccess, the_steps_of_many_long_names_are_split_into_commands) {
   EXPECT_LT(largest, 3'000U);
 }
 
+TEST_F(FollowedAccess, a_response_that_a_later_reading_has_overtaken_is_not_applied) {
+  bool is_first = true;
+  server_.serve<protocol::DescribeAclsRequest>([&](const auto&) {
+    protocol::DescribeAclsResponse response;
+    if (!std::exchange(is_first, false)) return response;
+    watch_.acl_readings.may_apply(watch_.acl_readings.begin());
+    response.resources.push_back({2, "u", 3, {{"Group:former", "*", 3, 3}}});
+    return response;
+  });
+  EXPECT_THAT(created_names(), IsEmpty());
+}
+
 TEST_F(FollowedAccess, a_source_that_has_no_acls_holds_up_nothing) {
   copy_access();
   for (const auto code : {protocol::ErrorCode::security_disabled, protocol::ErrorCode::unsupported_version,

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <deque>
 #include <map>
 #include <memory>
@@ -62,6 +63,20 @@ struct SchemaPasses {
   TimePoint awaited_at{};
 };
 
+// A promotion reads the source beside the driver. A late response must not undo what a later reading has copied.
+class Readings {
+ public:
+  uint64_t begin() { return ++begun_; }
+  // Call it before each change.
+  bool may_apply(uint64_t reading) {
+    newest_ = std::max(newest_, reading);
+    return reading == newest_;
+  }
+
+ private:
+  uint64_t begun_ = 0, newest_ = 0;
+};
+
 // What the controller's broker knows of a mirror besides the metadata. A new controller learns all of it again. Tasks
 // of the mirror share it without locks; every change of the metadata names the state that it expects.
 struct Watch {
@@ -112,6 +127,7 @@ struct Watch {
   std::set<std::pair<std::string, PartitionId>> missing_offsets;   // by group, at the last such search
   std::set<std::pair<std::string, PartitionId>> vanished_offsets;  // that the source was seen to have, and then to lack
   uint64_t final_group_copies = 0;
+  Readings acl_readings, quota_readings;
   bool is_promoting = false;
   SchemaPasses schema_passes;
 };
