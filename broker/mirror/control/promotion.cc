@@ -207,6 +207,15 @@ Task<Status> Promotion::finish() {
     if (!mirror->is_finished) {
       CO_TRY(co_await context_.set_mirror(*mirror, std::move(next)));
     }
+    const metadata::ImagePointer now = context_.image();
+    for (const MirroredTopic* const entry : topics_of(*now, watch_.name)) {
+      const auto is_promoted = [&](const std::string& name) { return name == entry->name; };
+      if (entry->stage == MirroredTopic::Stage::copying && now->find_topic(entry->id) != nullptr &&
+          std::ranges::none_of(response_.promoted, is_promoted))
+        add_bounded(response_.warnings, "Topic " + entry->name +
+                                            " has appeared meanwhile. It is still a copy, but its ACLs no longer "
+                                            "follow the source. Promote the mirror again.");
+    }
   }
   for (const TimePoint end = context_.clock->now() + std::chrono::seconds(3); context_.clock->now() < end;) {
     survey_ = co_await watch_.survey();

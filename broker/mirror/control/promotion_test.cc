@@ -255,6 +255,8 @@ class PlannedPromotion : public PromotionDecisions {
       if (const auto* const stepped = std::get_if<metadata::StepTopics>(&command.change)) {
         for (const TopicStep& step : stepped->steps) put(step.next.value());
       }
+      if (const auto* const set = std::get_if<metadata::SetMirror>(&command.change); set != nullptr && set->next)
+        record(metadata::MirrorRecord{set->name, std::make_shared<const Mirror>(*set->next)});
       done(ok());
     };
     request_.topic_names = {"t"};
@@ -291,6 +293,18 @@ TEST_F(PlannedPromotion, a_forced_one_leaves_out_a_copy_that_is_deleted_meanwhil
   });
   request_.force = true;
   EXPECT_THAT(run(promote(watch_, request_)).value().warnings, testing::Contains(HasSubstr("t is left out")));
+}
+
+TEST_F(PlannedPromotion, a_full_one_names_a_copy_that_has_appeared_meanwhile) {
+  server_.serve<protocol::ListOffsetsRequest>([this](const auto& request) {
+    const MirroredTopic late{.id = Uuid::from_random(8, 9), .name = "late", .mirror = "m"};
+    if (context_.image()->find_topic(late.id) == nullptr) create(late.name, late.id, 1);
+    put(late);
+    return list_ends(request);
+  });
+  request_.topic_names.clear();
+  request_.force = true;
+  EXPECT_THAT(run(promote(watch_, request_)).value().warnings, testing::Contains(HasSubstr("late has appeared")));
 }
 
 // The copy is complete. The source has a permission for t, and the trash has another topic with that name.
