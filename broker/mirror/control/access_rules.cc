@@ -122,7 +122,7 @@ class Chooser {
       if (!whole_.contains(acl)) present_parts_ += metadata::acl_weight(acl);
     }
     for (const Acl& acl : here.deleted) {
-      if (acl.allows && !whole_.contains(acl)) deleted_parts_[without_name(acl)].insert(acl.name);
+      if (acl.allows) deleted_parts_[without_name(acl)].insert(acl.name);
     }
     // The topics that a primary and its standby select belong to both, whichever of them a team has created them in.
     for (const std::string& name : here.own_topics) {
@@ -305,14 +305,22 @@ class Chooser {
     return true;
   }
 
-  // The list is the only record of a deletion here, and a part would otherwise leave it together with its topic.
+  // The list is the only record of a deletion here, and a part would otherwise leave it together with its topic. A team
+  // can replace its ACLs without end, so these get a small share of the room for parts.
   void keep_deleted_permissions() {
-    std::set<Acl> at_source;
+    constexpr size_t kWeightMax = 200;
+    if (here_.deleted.empty()) return;
+    std::set<Acl> narrowed;
     for (const Acl& acl : source_.valid) {
-      if (acl.allows && !here_.deleted.empty()) at_source.insert(normalized(acl));
+      if (acl.allows && is_pattern(acl) && !here_.copied.contains(acl) && (may_cover_own(acl) || covers_trash(acl)))
+        narrowed.insert(normalized(acl));
     }
+    size_t weight = 0;
     for (const Acl& acl : here_.deleted) {
-      if (acl.allows && is_among(normalized(acl), at_source)) choose(acl, false);
+      if (!acl.allows || chosen_.contains(acl) || !is_among(normalized(acl), narrowed)) continue;
+      weight += metadata::acl_weight(acl);
+      if (weight > kWeightMax || !reserve_room(acl, false)) return;
+      choose(acl, false);
     }
   }
 

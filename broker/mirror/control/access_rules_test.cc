@@ -47,6 +47,21 @@ TEST_F(AccessRules, a_part_that_was_deleted_here_stays_listed_while_its_topic_is
   EXPECT_THAT(choose({}).kept, IsEmpty());
 }
 
+TEST_F(AccessRules, permissions_that_a_team_keeps_replacing_do_not_fill_the_list) {
+  for (int i = 0; i < 1000; ++i) here_.deleted.insert(allow("ann", "shop" + std::to_string(i)));
+  here_.copied = here_.deleted;
+  here_.own_topics = {"shop-private"};
+  EXPECT_LE(choose({{allow("ann", "shop>")}}).kept.size(), 201U);
+  here_.copied.insert(allow("ann", "shop>"));
+  EXPECT_THAT(choose({{allow("ann", "shop>")}}).kept, ::testing::ElementsAre(allow("ann", "shop>")));
+}
+
+TEST_F(AccessRules, a_wildcard_does_not_bring_back_a_deleted_permission_that_the_source_also_has_by_name) {
+  here_.copied = here_.deleted = {allow("ann", "shop")};
+  EXPECT_THAT(choose({{allow("ann", "*"), allow("ann", "shop")}}).created,
+              ::testing::Not(::testing::Contains(allow("ann", "*"))));
+}
+
 TEST_F(AccessRules, a_coming_copy_gets_its_part_of_a_wide_denial) {
   here_.own_topics = {"private"};
   here_.coming = {"shop2"};
