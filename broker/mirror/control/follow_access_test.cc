@@ -182,6 +182,14 @@ TEST_F(FollowedAccess, a_response_that_a_later_reading_has_overtaken_is_not_appl
   EXPECT_THAT(created_names(), IsEmpty());
 }
 
+TEST_F(FollowedAccess, an_older_view_keeps_the_coming_copies_of_a_promotion) {
+  watch_.is_promoting = true;
+  watch_.coming_copies = {{"secret", Uuid::from_random(5, 6)}};
+  EXPECT_TRUE(run(watch_.prepare(source_)));
+  EXPECT_TRUE(run(follow_topics(watch_, source_, SourceView(), false)));
+  EXPECT_EQ(watch_.coming_copies.size(), 1U);
+}
+
 TEST_F(FollowedAccess, a_source_that_has_no_acls_holds_up_nothing) {
   copy_access();
   for (const auto code : {protocol::ErrorCode::security_disabled, protocol::ErrorCode::unsupported_version,

@@ -247,7 +247,8 @@ Task<Done> copy_denials_first(Watch& watch, Source& source, Plan& result) {
   }
   // A promotion calls this beside the driver, so a pass that has only begun does not count.
   const bool are_known = std::ranges::includes(watch.guarded_copies, coming);
-  watch.coming_copies = coming;
+  if (!watch.is_promoting) watch.coming_copies.clear();  // The other pass may have the newer view.
+  watch.coming_copies.insert(coming.begin(), coming.end());
   Status copied = ok();
   if (!are_known) copied = co_await follow_acls(watch, source);
   const metadata::ImagePointer image = watch.context.image();

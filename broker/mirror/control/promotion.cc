@@ -209,12 +209,14 @@ Task<Status> Promotion::finish() {
     }
     const metadata::ImagePointer now = context_.image();
     for (const MirroredTopic* const entry : topics_of(*now, watch_.name)) {
-      const auto is_promoted = [&](const std::string& name) { return name == entry->name; };
-      if (entry->stage == MirroredTopic::Stage::copying && now->find_topic(entry->id) != nullptr &&
-          std::ranges::none_of(response_.promoted, is_promoted))
-        add_bounded(response_.warnings, "Topic " + entry->name +
-                                            " has appeared meanwhile. It is still a copy, but its ACLs no longer "
-                                            "follow the source. Promote the mirror again.");
+      if (entry->stage != MirroredTopic::Stage::copying || now->find_topic(entry->id) == nullptr ||
+          std::ranges::count(response_.promoted, entry->name) > 0)
+        continue;
+      // Other warnings must not crowd this one out.
+      response_.warnings.push_back("Topic " + entry->name +
+                                   " has appeared meanwhile. It is still a copy, but its ACLs no longer follow the "
+                                   "source. Promote the mirror again.");
+      break;
     }
   }
   for (const TimePoint end = context_.clock->now() + std::chrono::seconds(3); context_.clock->now() < end;) {
