@@ -122,7 +122,7 @@ class Chooser {
       if (!whole_.contains(acl)) present_parts_ += metadata::acl_weight(acl);
     }
     for (const Acl& acl : here.deleted) {
-      if (acl.allows) deleted_parts_[without_name(acl)].insert(acl.name);
+      if (acl.allows && !whole_.contains(acl)) deleted_parts_[without_name(acl)].insert(acl.name);
     }
     // The topics that a primary and its standby select belong to both, whichever of them a team has created them in.
     for (const std::string& name : here.own_topics) {

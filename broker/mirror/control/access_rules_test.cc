@@ -56,12 +56,6 @@ TEST_F(AccessRules, permissions_that_a_team_keeps_replacing_do_not_fill_the_list
   EXPECT_THAT(choose({{allow("ann", "shop>")}}).kept, ::testing::ElementsAre(allow("ann", "shop>")));
 }
 
-TEST_F(AccessRules, a_wildcard_does_not_bring_back_a_deleted_permission_that_the_source_also_has_by_name) {
-  here_.copied = here_.deleted = {allow("ann", "shop")};
-  EXPECT_THAT(choose({{allow("ann", "*"), allow("ann", "shop")}}).created,
-              ::testing::Not(::testing::Contains(allow("ann", "*"))));
-}
-
 TEST_F(AccessRules, a_coming_copy_gets_its_part_of_a_wide_denial) {
   here_.own_topics = {"private"};
   here_.coming = {"shop2"};

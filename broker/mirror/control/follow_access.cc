@@ -267,7 +267,8 @@ Task<Status> follow_acls(Watch& watch, Source& source) {
   AclChoice choice = choose_acls(spec, acls, here);
   metadata::FollowAcls command{watch.name, std::move(choice.created), std::move(choice.kept), {}, !mirrors.empty()};
   command.is_from_administrator = watch.is_source_administrator;
-  command.expects_copies = !watch.coming_copies.empty();
+  command.expects_copies = std::ranges::any_of(
+      watch.coming_copies, [&](const auto& one) { return image->find_topic(one.first) == nullptr; });
   if (choice.problem.empty() && lacks_trust(watch, *image, here, command)) {
     choice.problem =
         "those that were set in both clusters do not follow the source, because its mirror has not reached this "
