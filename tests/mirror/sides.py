@@ -158,7 +158,7 @@ class Side:
         at, end = self.bounds(topic, partition)
 
         def has_ended() -> bool:
-            nonlocal at
+            nonlocal at, end
             if at < end:
                 wanted = [{"Topic": topic, "Partitions": [{"Partition": partition, "FetchOffset": at, "PartitionMaxBytes": 1 << 20}]}]
                 answer = self.ask("Fetch", 11, self.leader(topic, partition), MaxWaitMs=500, MinBytes=1, Topics=wanted)["Responses"][0]["Partitions"][0]
@@ -166,6 +166,8 @@ class Side:
                 at = max(at, answer["LogStartOffset"], found[-1].end if found else 0)
                 if answer["ErrorCode"] == CODES["OFFSET_OUT_OF_RANGE"]:
                     at = max(at, self.offset(topic, EARLIEST, partition))
+                if not answer["Records"] and (latest := self.offset(topic, LATEST, partition)) >= 0:  # The log may have been truncated meanwhile.
+                    end = min(end, latest)
             return at >= end
 
         until(has_ended, lambda: f"{topic}-{partition} is read from {at} to {end}", pause_seconds=0.001)
