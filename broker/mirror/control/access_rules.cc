@@ -11,99 +11,6 @@
 namespace millrace::mirror {
 namespace {
 
-using metadata::Acl;
-using metadata::ResourceType;
-
-bool is_pattern(const Acl& acl) { return acl.is_prefix || acl.name == "*"; }
-std::string_view stem_of(const Acl& acl) { return !acl.is_prefix && acl.name == "*" ? "" : std::string_view(acl.name); }
-
-bool covers(const Acl& acl, const std::string& name) {
-  return is_pattern(acl) ? name.starts_with(stem_of(acl)) : name == acl.name;
-}
-
-bool covers_one(const Acl& acl, const Names& names) {
-  const auto first = names.lower_bound(stem_of(acl));
-  return first != names.end() && covers(acl, *first);
-}
-
-// Turns the wildcard into the empty prefix.
-Acl normalized(Acl acl) {
-  if (!acl.is_prefix && acl.name == "*") {
-    acl.is_prefix = true;
-    acl.name.clear();
-  }
-  return acl;
-}
-
-Acl without_name(Acl acl) {
-  acl.is_prefix = false;
-  acl.name.clear();
-  return acl;
-}
-
-// Finds this ACL among the normalized ones, or a prefix that covers it and is otherwise the same.
-std::optional<Acl> find_among(Acl acl, const std::set<Acl>& acls) {
-  if (!acls.contains(acl)) acl.is_prefix = true;
-  while (!acls.contains(acl) && !acl.name.empty()) acl.name.pop_back();
-  if (!acls.contains(acl)) return std::nullopt;
-  if (acl.name.empty()) {
-    acl.is_prefix = false;
-    acl.name = "*";
-  }
-  return acl;
-}
-
-bool is_among(Acl acl, const std::set<Acl>& acls) { return find_among(std::move(acl), acls).has_value(); }
-
-// The members of a group are unknown, so its ACLs may concern any user.
-bool may_concern_anyone(const Acl& acl) {
-  return acl.principal == metadata::kAnyone || acl.principal.starts_with(metadata::kGroupPrefix);
-}
-
-struct Resources {
-  Names literals, prefixes;
-
-  // Whether one of the prefixes covers all that the ACL does.
-  bool include(const Acl& acl) const {
-    for (size_t size = 0; size <= std::min(stem_of(acl).size(), acl::kAclTextBytesMax); ++size) {
-      if (prefixes.contains(stem_of(acl).substr(0, size))) return true;
-    }
-    return false;
-  }
-};
-
-// Tells whether an ACL has a resource and a user in common with one of many others.
-class Overlaps {
- public:
-  void add(const Acl& acl) {
-    const std::string principal = may_concern_anyone(acl) ? std::string(metadata::kAnyone) : acl.principal;
-    for (Resources* const resources : {&of_all_[acl.type], &by_principal_[{acl.type, principal}]})
-      (is_pattern(acl) ? resources->prefixes : resources->literals).emplace(stem_of(acl));
-  }
-  bool has(const Acl& acl) const {
-    return std::ranges::any_of(of_same_users(acl), [&](const Resources* others) {
-      return others->include(acl) || covers_one(acl, others->literals) || covers_one(acl, others->prefixes);
-    });
-  }
-  std::vector<const Resources*> of_same_users(const Acl& acl) const {
-    std::vector<const Resources*> all;
-    const auto take = [&](const auto& index, const auto& key) {
-      if (const auto found = index.find(key); found != index.end()) all.push_back(&found->second);
-    };
-    if (may_concern_anyone(acl)) {
-      take(of_all_, acl.type);
-    } else {
-      take(by_principal_, std::pair(acl.type, acl.principal));
-      take(by_principal_, std::pair(acl.type, std::string(metadata::kAnyone)));
-    }
-    return all;
-  }
-
- private:
-  std::map<ResourceType, Resources> of_all_;
-  std::map<std::pair<ResourceType, std::string>, Resources> by_principal_;
-};
-
 class Chooser {
  public:
   Chooser(const Spec& spec, const SourceAcls& source, const AccessHere& here)
@@ -141,7 +48,7 @@ class Chooser {
     for (const Acl& acl : source_.valid) {
       if (acl.allows && (here_.copied.contains(acl) || is_selected(acl))) take_permission(acl);
     }
-    keep_copied_parts();
+    keep_copied_parts(/*allows=*/true);
     keep_deleted_permissions();
     for (const auto& [acl, is_created] : chosen_) {
       if ((!is_created && !here_.copied.contains(acl)) || here_.deleted.contains(acl)) continue;
@@ -160,7 +67,7 @@ class Chooser {
     for (const Acl& acl : wide_denials_) {
       if (!narrow(acl, all_copies_, /*is_created=*/true)) choose(acl, true);
     }
-    keep_copied_parts();
+    keep_copied_parts(/*allows=*/false);
     keep_guarding_denials();
     fit_into_room();
     return std::move(choice_);
@@ -270,11 +177,11 @@ class Chooser {
 
   // A new part displaces no copied one. But copied ones need room too, because a source can turn its ACLs into parts.
   bool reserve_room(const Acl& part, bool is_created) {
-    constexpr size_t kPartsMax = metadata::kMirroredAccessMax / 2;
+    const size_t parts_max = here_.capacity / 2;
     const bool is_new = !here_.copied.contains(part);
     if (whole_.contains(part) || (is_new && !is_created)) return true;
     const size_t weight = metadata::acl_weight(part);
-    if (chosen_parts_ + weight > kPartsMax || (is_new && present_parts_ + weight > kPartsMax)) return false;
+    if (chosen_parts_ + weight > parts_max || (is_new && present_parts_ + weight > parts_max)) return false;
     chosen_parts_ += weight;
     if (is_new) present_parts_ += weight;
     return true;
@@ -308,9 +215,8 @@ class Chooser {
   // The list is the only record of a deletion here, and a part would otherwise leave it together with its topic. A team
   // can replace its ACLs without end, so these get a small share of the room for parts.
   void keep_deleted_permissions() {
-    constexpr size_t kWeightMax = 200;
     if (here_.deleted.empty()) return;
-    std::set<Acl> narrowed;
+    std::set<Acl> narrowed = unfinished_;
     for (const Acl& acl : source_.valid) {
       if (acl.allows && is_pattern(acl) && !here_.copied.contains(acl) && (may_cover_own(acl) || covers_trash(acl)))
         narrowed.insert(normalized(acl));
@@ -319,19 +225,21 @@ class Chooser {
     for (const Acl& acl : here_.deleted) {
       if (!acl.allows || chosen_.contains(acl) || !is_among(normalized(acl), narrowed)) continue;
       weight += metadata::acl_weight(acl);
-      if (weight > kWeightMax || !reserve_room(acl, false)) return;
+      if (weight > here_.capacity / 50 || !reserve_room(acl, false)) return;
       choose(acl, false);
     }
   }
 
-  // A lack of room must not look like a revocation.
-  void keep_copied_parts() {
+  // A lack of room must not look like a revocation. A permission counts as a part only if it names a topic of the
+  // mirror, because a team can replace its other ones without end.
+  void keep_copied_parts(bool allows) {
     if (unfinished_.empty()) return;
     for (const Acl& acl : here_.copied) {
-      const bool is_kept = is_among(acl, unfinished_) && (!acl.allows || !invalid_denials_.has(acl));
-      if (is_kept && !chosen_.contains(acl) && reserve_room(acl, false)) choose(acl, false);
+      if (acl.allows != allows || chosen_.contains(acl) || !is_among(acl, unfinished_)) continue;
+      const bool has_topic = acl.type == ResourceType::topic && !is_pattern(acl) &&
+                             (here_.copies.contains(acl.name) || here_.promoted.contains(acl.name));
+      if ((!allows || (has_topic && !invalid_denials_.has(acl))) && reserve_room(acl, false)) choose(acl, false);
     }
-    unfinished_.clear();
   }
 
   // What must stay of a copied denial: one ACL for each topic that it guards, or the pattern if those are too many.
@@ -353,7 +261,6 @@ class Chooser {
 
   // A team can make and lift denials without end, so each name gets its first one before any name gets its second.
   void keep_guarding_denials() {
-    constexpr size_t kWeightMax = metadata::kMirroredAccessMax / 10;
     std::set<Acl> lifted;
     for (const Acl& acl : here_.copied) {
       if (acl.allows || acl.type != ResourceType::topic || here_.deleted.contains(acl) || chosen_.contains(acl))
@@ -374,7 +281,7 @@ class Chooser {
     size_t weight = 0;
     for (const auto& [turn, acl] : by_turn) {
       weight += metadata::acl_weight(*acl);
-      if (weight > kWeightMax) {
+      if (weight > here_.capacity / 10) {
         choice_.problem = "the mirror has no room to keep all deny rules that the source has lifted, such as that of " +
                           acl->principal + " on " + acl->name;
         return;

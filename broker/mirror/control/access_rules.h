@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "broker/metadata/commands/mirror_commands.h"
+#include "broker/mirror/control/acl_patterns.h"
 #include "broker/mirror/spec.h"
 
 // Chooses the ACLs of the source that a mirror copies. Pure. They must not reach the resources of other teams:
@@ -25,8 +26,6 @@
 // not created again. Only a source that is an administrator of this cluster can remove the ACLs that were set here.
 namespace millrace::mirror {
 
-using Names = std::set<std::string, std::less<>>;
-
 struct SourceAcls {
   std::vector<metadata::Acl> valid;
   std::vector<metadata::Acl> invalid_denials{};  // only the resources and principals are set
@@ -45,6 +44,8 @@ struct AccessHere {
   std::set<metadata::Acl> own{};  // that were set here
   Names coming{};                 // other names whose denials guard records of the source; they get no permissions
   bool is_source_administrator = false;
+  size_t capacity =
+      metadata::kMirroredAccessMax;  // of an empty cluster's mirror, of which some kinds of ACLs get a share
 };
 
 struct AclChoice {

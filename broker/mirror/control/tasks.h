@@ -1,5 +1,6 @@
 #pragma once
 
+#include "broker/mirror/control/access_rules.h"
 #include "broker/mirror/control/watch.h"
 #include "broker/protocol/mirror_api.h"
 
@@ -44,6 +45,10 @@ Task<Status> follow_gaps(Watch& watch);
 MirroredTopic with_gaps(MirroredTopic entry, const std::map<PartitionIndex, GapReport>& reports);
 inline constexpr const char* kKeysUnchecked =
     "the source has compacted records before they were copied, and the search for deleted keys has not finished";
+
+// access_here.cc
+AccessHere access_here(const Watch& watch, const Spec& spec, const metadata::ClusterImage& image, const Mirror& mirror);
+bool has_yielded(const metadata::ClusterImage& image, const std::string& mirror);  // to the source, in a switch
 
 // follow_access.cc: ACLs and quotas. It fails if a revocation may be missing, and notes other faults in the watch.
 Task<Status> follow_access(Watch& watch, Source& source);
