@@ -44,6 +44,10 @@ bool may_be_narrowed(const ClusterImage& image, const FollowAcls& command, const
   return entry != nullptr ? entry->told_at > Offset{0} : command.is_paired || following.was_primary;
 }
 
+bool is_listed_by(const std::vector<const Mirror*>& mirrors, const Acl& acl) {
+  return std::ranges::any_of(mirrors, [&](const Mirror* one) { return std::ranges::binary_search(one->acls, acl); });
+}
+
 void add_mirror(Records& records, const Mirror& before, Mirror next) {
   if (next != before) add(records, MirrorRecord{before.name, std::make_shared<const Mirror>(std::move(next))});
 }
@@ -66,11 +70,9 @@ Status add_change(Records& records, const ControllerState& state, const FollowAc
   for (const auto& [name, other] : mirrors_of(image).by_name) {
     if (name != mirror->name && !other->acls.empty() && has_topics(image, *other)) others.push_back(other.get());
   }
-  const auto is_shared = [&](const Acl& acl) {
-    return !acl.allows && std::ranges::any_of(others, [&](const Mirror* other) {
-      return std::ranges::binary_search(other->acls, acl);
-    });
-  };
+  const auto is_shared = [&](const Acl& acl) { return !acl.allows && is_listed_by(others, acl); };
+  std::vector<const Mirror*> copying = others;
+  std::erase_if(copying, [&](const Mirror* other) { return !following_of(image, *other).has_copies; });
   std::set<Acl> listed, removed;
   for (const Acl& acl : mirror->acls) {
     if (at_source.contains(acl) || (exists(acl) && !following.has_copies)) {
@@ -111,6 +113,8 @@ Status add_change(Records& records, const ControllerState& state, const FollowAc
     if (!listed.insert(acl).second && (acl.allows || !following.was_primary)) continue;
     // The mirror has left room for these, so another command has come between.
     if (count >= kAclsMax || listed.size() > kMirroredAccessMax) return Errc::conflict;
+    // Another mirror has copied it, and it was deleted here.
+    if (acl.allows && is_listed_by(copying, acl)) continue;
     // Because it is listed, it counts as deleted with the pattern.
     if (may_be_narrowed(image, command, following, acl) && is_implied_by_own_pattern(image, *mirror, acl)) continue;
     ++count;

@@ -134,6 +134,18 @@ TEST_F(MirrorDecisions, a_permission_that_was_revoked_here_returns_only_if_the_s
   EXPECT_NE(cluster_.image().acls->all.find(acl), nullptr);
 }
 
+TEST_F(MirrorDecisions, a_copied_permission_that_was_revoked_here_does_not_return_with_another_mirror) {
+  const Acl acl{.name = "*", .principal = "User:a", .host = "*"};
+  EXPECT_EQ(change(SetMirror{"n", std::nullopt, Mirror{.name = "n"}}), "ok");
+  EXPECT_EQ(change(FollowTopic{"n", "u", Uuid::from_random(5, 6), Uuid(), {LeaderEpoch{0}}, ConfigValues(), 3}), "ok");
+  for (const char* const mirror : {"m", "n"}) EXPECT_EQ(change(FollowAcls{mirror, {acl}}), "ok");
+  cluster_.state.apply(cluster_.image().applied.next(), AclRecord{acl, false});
+  EXPECT_EQ(change(FollowAcls{"n", {acl}}), "ok");
+  EXPECT_EQ(change(FollowAcls{"m", {}}), "ok");
+  EXPECT_EQ(change(FollowAcls{"n", {acl}}), "ok");
+  EXPECT_TRUE(!cluster_.image().acls || cluster_.image().acls->all.find(acl) == nullptr);
+}
+
 TEST_F(MirrorDecisions, a_denial_that_two_sources_have_stays_for_the_topics_of_the_other_mirror) {
   for (const bool is_deleted : {true, false}) {
     const Acl denial{.name = "*", .principal = is_deleted ? "Group:a" : "Group:b", .host = "*", .allows = false};
