@@ -286,4 +286,14 @@ std::string why_connector_is_refused(const ConnectorUse& connector, const Group&
   return "the connector cannot use its consumer group: " + why + ". Name another one in " + kSinkGroupProperty;
 }
 
+bool holds_consumer_group(const api::KafkaCluster& cluster, const std::string& name_space,
+                          const std::string& consumer_group, GroupClaim claim) {
+  if (name_space == cluster.name_space) return true;
+  const std::string why = api::why_connect_name_is_refused(cluster.namespace_prefixes, name_space,
+                                                           api::kSinkGroupPrefix, consumer_group, {});
+  // Without ACLs, a sink goes on consuming after its namespace has lost the prefix.
+  if (claim == GroupClaim::recorded) return why.empty() || !cluster.authorization.enabled;
+  return why.empty() && cluster.topic_namespaces && api::admits(*cluster.topic_namespaces, name_space);
+}
+
 }  // namespace millrace::kafka_connect

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -20,5 +21,14 @@ std::vector<std::string> topics_denied_to(const Connector& connector);
 
 // Why the cluster's spec.namespacePrefixes forbids the connector, and the remedy; "" if it does not.
 std::string why_connector_is_refused(const ConnectorUse& connector, const Group& group);
+
+// How the operator knows that a sink has a consumer group.
+enum class GroupClaim : uint8_t {
+  recorded,  // in the status of its KafkaConnector, which the cluster allowed at that time
+  reported,  // by its workers, whose answers their namespace controls
+};
+// Whether a sink in this namespace keeps the consumer group from the sinks of other namespaces.
+bool holds_consumer_group(const api::KafkaCluster& cluster, const std::string& name_space,
+                          const std::string& consumer_group, GroupClaim claim);
 
 }  // namespace millrace::kafka_connect

@@ -121,6 +121,26 @@ TEST_F(ConnectPermissions, the_prefixes_of_a_team_apply_to_all_names_of_a_connec
   EXPECT_TRUE(admits(true, "topics", "bank.a"));
 }
 
+TEST_F(ConnectPermissions, a_namespace_holds_only_the_consumer_groups_that_the_cluster_allows_it) {
+  api::KafkaCluster& cluster = *group_.cluster;
+  const auto holds = [&](const std::string& name_space, GroupClaim claim) {
+    return holds_consumer_group(cluster, name_space, "connect-shop.a", claim);
+  };
+  EXPECT_TRUE(holds("kafka", GroupClaim::reported));
+  EXPECT_FALSE(holds("shop", GroupClaim::reported));
+  cluster.topic_namespaces = std::vector<std::string>{"shop", "bank"};
+  EXPECT_TRUE(holds("shop", GroupClaim::reported));
+  EXPECT_FALSE(holds("bank", GroupClaim::reported));
+  EXPECT_FALSE(holds("outside", GroupClaim::reported));
+  EXPECT_TRUE(holds("bank", GroupClaim::recorded));  // Nothing stops its sink.
+  cluster.authorization.enabled = true;
+  EXPECT_FALSE(holds("bank", GroupClaim::recorded));
+  EXPECT_TRUE(holds("shop", GroupClaim::recorded));
+  cluster.namespace_prefixes.clear();
+  EXPECT_TRUE(holds("bank", GroupClaim::reported));
+  EXPECT_FALSE(holds("outside", GroupClaim::reported));
+}
+
 TEST_F(ConnectPermissions, the_pattern_of_a_team_cannot_match_outside_its_prefixes) {
   for (const char* const pattern : {"shop\\..*", "^shop[.](a|b)$", "shop[.]a|shop\\.b", "shop\\.(?!dlq)[a-z|]+"}) {
     EXPECT_TRUE(admits(true, "topics.regex", pattern)) << pattern;

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "operator/connect/kafka/permissions.h"
+
 namespace millrace::kafka_connect {
 
 GroupState::GroupState(const ConnectOptions& options, const controller::Services& services, const kube::Object& connect)
@@ -56,18 +58,32 @@ std::optional<kube::ObjectKey> Groups::other_user(const controller::Services& se
                                                   const kube::ObjectKey& cluster, const std::string& consumer_group) {
   constexpr std::chrono::seconds kReservationTime{30};
   const kube::ObjectKey own = sink.object.key();
+  std::optional<api::KafkaCluster> spec;
+  if (const std::optional<kube::Object> object = services.cache.get(cluster)) {
+    if (Result<api::KafkaCluster> read = api::KafkaCluster::from(*object)) spec = *std::move(read);
+  }
+  // Without the cluster's rules every sink counts, so that no offsets in use are deleted.
+  const auto holds = [&](const kube::ObjectKey& user, GroupClaim claim) {
+    return !spec || holds_consumer_group(*spec, user.name_space, consumer_group, claim);
+  };
+  const auto is_rival = [&](const kube::ObjectKey& user, GroupClaim claim) {
+    return user.name_space == own.name_space || holds(user, claim);
+  };
   const MutexLock lock(mutex_);
   for (const kube::ObjectKey& connect : services.cache.keys({cluster, "KafkaConnect"})) {
     for (const kube::Object& one : services.cache.list({connect, "KafkaConnector"})) {
-      if (one.key() != own && one.text_at({"status", "consumerGroup"}) == consumer_group) return one.key();
+      if (one.key() == own || one.text_at({"status", "consumerGroup"}) != consumer_group) continue;
+      if (is_rival(connect, GroupClaim::recorded)) return one.key();
     }
     const auto entry = entries_.find(connect);
-    if (entry == entries_.end() || !entry->second.snapshot) continue;
+    if (entry == entries_.end() || !entry->second.snapshot || !is_rival(connect, GroupClaim::reported)) continue;
     for (const auto& [name, group] : entry->second.snapshot->consumer_groups) {
       if (group == consumer_group && (name != sink.connector || connect != api::connect_of(sink.object)))
         return connect;
     }
   }
+  // A sink that is being deleted asks for the group that its workers report.
+  if (!holds(own, GroupClaim::reported)) return std::nullopt;
   const TimePoint now = services.clock.now();
   std::erase_if(reserved_, [&](const auto& one) { return now - one.second.second > kReservationTime; });
   const kube::ObjectKey& holder = reserved_.try_emplace({cluster, consumer_group}, own, now).first->second.first;

@@ -75,7 +75,7 @@ class Groups {
   void stop();
 
   // Returns another resource that uses the consumer group in this cluster. Otherwise it reserves the group for the
-  // sink, until the status of the sink can show it.
+  // sink, until the status of the sink can show it. A namespace holds only the groups that the cluster allows it.
   std::optional<kube::ObjectKey> other_user(const controller::Services& services, const api::KafkaConnector& sink,
                                             const kube::ObjectKey& cluster, const std::string& consumer_group);
 
