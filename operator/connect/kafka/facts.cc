@@ -21,6 +21,13 @@
 namespace millrace::kafka_connect {
 namespace {
 
+// No ACL applies to the operator, and a team controls what its workers report and what their status topic contains.
+bool may_see_topic(const Group& group, const std::string& topic) {
+  const std::string& name_space = group.connect.name_space;
+  return name_space == group.cluster->name_space ||
+         api::why_name_is_refused(group.cluster->namespace_prefixes, name_space, topic).empty();
+}
+
 // The topics that the workers create if they are missing.
 std::vector<std::string> topics_created_by(const Group& group, const std::vector<ConnectorUse>& connectors) {
   std::set<std::string> topics{group.names.config_topic, group.names.offset_topic, group.names.status_topic};
@@ -29,7 +36,7 @@ std::vector<std::string> topics_created_by(const Group& group, const std::vector
     topics.insert({names.dead_letter_topic, names.offset_topic, names.creates_output ? names.output : ""});
     topics.insert(connector.denied_topics.begin(), connector.denied_topics.end());
   }
-  std::erase_if(topics, [](const std::string& name) { return !is_valid_topic(name); });
+  std::erase_if(topics, [&](const std::string& name) { return !is_valid_topic(name) || !may_see_topic(group, name); });
   return {topics.begin(), topics.end()};
 }
 
@@ -50,6 +57,7 @@ std::optional<SinkInput> sink_input_of(const ConnectorUse& connector, const Grou
   std::string reset = trimmed_property(connector.config, "consumer.override.auto.offset.reset");
   if (reset.empty()) reset = trimmed_property(group.connect.config, "consumer.auto.offset.reset");
   sink.starts_at_end = equal_ignoring_case(reset, "latest");
+  sink.may_see = [&group](const std::string& topic) { return may_see_topic(group, topic); };
   return sink;
 }
 

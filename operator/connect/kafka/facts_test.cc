@@ -51,13 +51,24 @@ class ConnectFacts : public kafka_client::ClientTest {
     broker_.on<protocol::OffsetFetchRequest>([this](const auto& request, int16_t) {
       ++requests_;
       protocol::OffsetFetchResponse response;
-      for (const auto& group : request.groups) response.groups.emplace_back().group_id = group.group_id;
+      for (const auto& group : request.groups) {
+        auto& answer = response.groups.emplace_back();
+        answer.group_id = group.group_id;
+        if (committed_ < 0) continue;
+        answer.topics.emplace_back().name = "t";
+        answer.topics.back().partitions.emplace_back().committed_offset = committed_;
+      }
       return response;
     });
   }
   void serve_topic() {
-    broker_.on<protocol::MetadataRequest>([this](const auto&, int16_t) {
+    broker_.on<protocol::MetadataRequest>([this](const protocol::MetadataRequest& request, int16_t) {
       ++requests_;
+      if (request.topics) {
+        for (const auto& topic : *request.topics) {
+          if (topic.name == "t") is_topic_asked_for_ = true;
+        }
+      }
       protocol::MetadataResponse response;
       response.brokers.emplace_back().host = "127.0.0.1";
       response.brokers.back().port = broker_.port();
@@ -81,6 +92,8 @@ class ConnectFacts : public kafka_client::ClientTest {
 
   std::atomic<int> requests_ = 0;
   std::atomic<int32_t> partitions_ = 1;  // The broker answers only for the first.
+  std::atomic<int64_t> committed_ = -1;
+  std::atomic<bool> is_topic_asked_for_ = false;
   admin::ScriptedBroker broker_;
   io::sim::SimFileSystem fs_;
   io::sim::SimRandom random_{1};
@@ -104,6 +117,19 @@ TEST_F(ConnectFacts, many_sinks_share_their_requests_and_connections) {
   after(10);
   EXPECT_EQ(requests_, 12);
   EXPECT_EQ(broker_.connections(), connections);
+}
+
+TEST_F(ConnectFacts, a_team_learns_nothing_about_topics_outside_its_prefixes) {
+  group_.connect.name_space = "team";
+  group_.cluster->namespace_prefixes = {{"team", {"team.", "g"}}};
+  committed_ = 400;
+  // RE2 has no lookahead, so this pattern rules out no topic.
+  sinks_ = {ConnectorUse{"team.sink", true, {{"topics.regex", "team[.](?!dlq).*"}}, false, {"t"}}};
+  EXPECT_TRUE(after(0).lags.empty());
+  EXPECT_FALSE(is_topic_asked_for_);
+  group_.cluster->namespace_prefixes.front().prefixes.emplace_back("t");
+  EXPECT_EQ(after(10).lags["team.sink"], 600);
+  EXPECT_TRUE(is_topic_asked_for_);
 }
 
 TEST_F(ConnectFacts, a_lag_of_only_some_partitions_is_unknown) {

@@ -75,6 +75,7 @@ std::set<std::string> topics_read_by(const SinkInput& sink, const Positions& com
   std::set<std::string> topics(sink.topics.begin(), sink.topics.end());
   if (!sink.adds_committed_topics) return topics;
   for (const auto& [partition, offset] : commits) topics.insert(partition.topic);
+  if (sink.may_see) std::erase_if(topics, [&](const std::string& one) { return !sink.may_see(one); });
   if (sink.pattern.empty()) return topics;
   // A group keeps the offsets of topics that only an earlier pattern has matched.
   const re2::RE2 pattern(sink.pattern, re2::RE2::Quiet);

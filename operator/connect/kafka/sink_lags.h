@@ -1,6 +1,7 @@
 #pragma once
 
 #include <compare>
+#include <functional>
 #include <map>
 #include <string>
 #include <vector>
@@ -16,6 +17,8 @@ struct SinkInput {
   bool adds_committed_topics = false;  // `topics` may be incomplete
   std::string pattern{};               // which all its topics match; "": any
   bool starts_at_end = false;          // of a partition without a committed offset
+  // Whether the sink's owner may learn the size of a topic. Null: of all.
+  std::function<bool(const std::string&)> may_see{};
 };
 
 // Measures how many offsets lie between what sinks have committed and the ends of their topics. However many sinks
