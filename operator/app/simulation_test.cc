@@ -385,6 +385,22 @@ TEST(OperatorWorld, the_topics_of_workers_get_more_replicas_in_a_larger_cluster)
   EXPECT_EQ(world.kafka.topic("default.c.connect-status")->replica_count(), 1);
 }
 
+TEST(OperatorWorld, only_an_admitted_resource_keeps_the_replicas_of_a_topic_of_workers) {
+  World world;
+  const std::string head = "apiVersion: millrace.dev/v1alpha1\nkind: ";
+  world.apply(head + "KafkaCluster\nmetadata: {name: c}\n" +
+              "spec: {replicas: 3, storage: {type: persistent-claim, size: 1Gi}}");
+  world.apply(head + "KafkaConnect\nmetadata: {name: c}\nspec: {clusterRef: {name: c}}");
+  const std::string spec = "\nspec: {clusterRef: {name: c, namespace: default}, partitions: 2, replicas: 1}";
+  world.apply(head + "KafkaTopic\nmetadata: {name: default.c.connect-offsets, namespace: outside}" + spec);
+  world.apply(head + "KafkaTopic\nmetadata: {name: default.c.connect-status}" + spec);
+  for (const char* const name : {"default.c.connect-offsets", "default.c.connect-status"})
+    world.kafka.put_topic({.name = name, .partitions = 2, .replicas = 1});
+  for (int i = 0; i < 20; ++i) world.tick();
+  EXPECT_EQ(world.kafka.topic("default.c.connect-offsets")->replica_count(), 3);
+  EXPECT_EQ(world.kafka.topic("default.c.connect-status")->replica_count(), 1);
+}
+
 // The option --gtest_random_seed=N, with N above 0, tries 100 other seeds.
 uint32_t first_seed() { return 100 * static_cast<uint32_t>(GTEST_FLAG_GET(random_seed)); }
 INSTANTIATE_TEST_SUITE_P(Seeds, OperatorSimulation,

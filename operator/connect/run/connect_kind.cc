@@ -157,6 +157,14 @@ void publish(const controller::Pass& pass, const GroupState& state, const Result
     pass.services.enqueue(key, {});
 }
 
+// Any namespace can create a KafkaTopic with this name, so those that the cluster refuses do not count.
+bool has_kafka_topic(const controller::Pass& pass, const api::KafkaCluster& cluster, const std::string& topic) {
+  const std::vector<kube::ObjectKey> all = pass.services.cache.keys({pass.cluster->key, "KafkaTopic", topic});
+  return std::ranges::any_of(all, [&](const kube::ObjectKey& one) {
+    return !controller::tenant_refusal(cluster, one.name_space, "topic", topic);
+  });
+}
+
 // Workers create their topics with the cluster's default replication factor, which grows with the cluster. A topic that
 // users size themselves stays as it is. An error only postpones the change.
 Status add_replicas(controller::Pass& pass, const Group& group, plan::Plan& plan) {
@@ -171,7 +179,7 @@ Status add_replicas(controller::Pass& pass, const Group& group, plan::Plan& plan
                                     {"offset", group.names.offset_topic},
                                     {"status", group.names.status_topic}}) {
     if (group.connect.config.contains(std::string(kind) + ".storage.replication.factor") ||
-        !pass.services.cache.keys({pass.cluster->key, "KafkaTopic", topic}).empty()) {
+        has_kafka_topic(pass, cluster, topic)) {
       continue;
     }
     TRY_ASSIGN(admin::Client* const kafka, pass.connect());
