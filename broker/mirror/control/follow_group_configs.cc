@@ -127,7 +127,9 @@ Task<Status> follow_group_configs(Watch& watch, Source& source) {
     protocol::DescribeConfigsRequest request;
     while (at < names.size() && request.resources.size() < kConfigsAtOnce)
       request.resources.push_back({kGroup, names[at++], std::nullopt});
+    const uint64_t final_readings = watch.final_config_readings;
     CO_TRY_ASSIGN(const protocol::DescribeConfigsResponse response, co_await source.call(Source::kAnyBroker, request));
+    if (watch.final_config_readings != final_readings) continue;
     if (!has_role(metadata::MirrorRole::copy)) break;
     const metadata::ImagePointer image = context.image();
     const bool is_partly_promoted = has_role(metadata::MirrorRole::none) || watch.is_copied_by_source;

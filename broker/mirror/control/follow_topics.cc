@@ -78,7 +78,9 @@ Task<Result<std::map<std::string, Result<ConfigValues>>>> read_configs(Watch& wa
   }
   std::map<std::string, Result<ConfigValues>> configs;
   if (request.resources.empty()) co_return configs;
+  const uint64_t final_readings = watch.final_config_readings;
   CO_TRY_ASSIGN(const protocol::DescribeConfigsResponse response, co_await source.call(Source::kAnyBroker, request));
+  if (watch.final_config_readings != final_readings) co_return Errc::conflict;
   const ConfigValues defaults = effective_topic_config(*watch.context.image(), {}, watch.context.config);
   for (const auto& result : response.results) {
     const bool was_asked =

@@ -140,6 +140,7 @@ Task<Status> Promotion::look_at_source(bool with_topics) {
   CO_TRY_ASSIGN(view_, co_await source_.view(std::nullopt));
   CO_TRY_ASSIGN(watch_.source_has_mirrors, co_await source_.has_mirrors());
   if (!with_topics) co_return ok();
+  ++watch_.final_config_readings;
   co_return co_await follow_topics(watch_, source_, view_, true);
 }
 

@@ -271,6 +271,7 @@ Task<Status> Promotion::copy_last_settings() {
                         ". To promote anyway, replace the mirror with one without --acls."};
   }
   if (access) name_closed_copies();
+  ++watch_.final_config_readings;
   const Status configs = co_await follow_group_configs(watch_, source_);
   for (const Status& outcome : {access, configs}) {
     if (!outcome) add_bounded(response_.warnings, message_of(outcome.error()));

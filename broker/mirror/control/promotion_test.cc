@@ -307,6 +307,63 @@ TEST_F(PlannedPromotion, a_full_one_names_a_copy_that_has_appeared_meanwhile) {
   EXPECT_THAT(run(promote(watch_, request_)).value().warnings, testing::Contains(HasSubstr("late has appeared")));
 }
 
+TEST_F(PlannedPromotion, it_outdates_earlier_requests_for_the_settings_of_topics_and_of_groups) {
+  source_end_ = 100;
+  at_source_.topics.front().partitions.emplace_back().partition_index = 1;
+  copy_access();
+  EXPECT_THAT(run(promote(watch_, request_)).value().promoted, ElementsAre("t"));
+  EXPECT_EQ(watch_.final_config_readings, 2U);
+}
+
+// The driver reads settings, and a promotion may begin its own reading before the source has answered.
+class LateSettings : public PlannedPromotion {
+ protected:
+  void answer_with(const std::string& key, const std::string& value, metadata::ConfigSource origin) {
+    server_.serve<protocol::DescribeConfigsRequest>([this, key, value, origin](const auto& request) {
+      if (is_overtaken_) ++watch_.final_config_readings;
+      protocol::DescribeConfigsResponse response;
+      response.results.emplace_back().resource_name = request.resources.at(0).resource_name;
+      auto& setting = response.results.back().configs.emplace_back();
+      setting.name = key;
+      setting.value = value;
+      setting.config_source = static_cast<int8_t>(origin);
+      return response;
+    });
+  }
+
+  bool is_overtaken_ = true;
+  int changes_ = 0;
+};
+
+TEST_F(LateSettings, those_of_a_topic_are_dropped) {
+  answer_with("retention.ms", "3600000", metadata::ConfigSource::topic);
+  context_.change_metadata = [this](const metadata::ChangeMirrors&, const auto& done) {
+    ++changes_;
+    done(Status(Errc::conflict));
+  };
+  const SourceView view = run(source_.view(std::nullopt)).value();
+  EXPECT_FALSE(run(follow_topics(watch_, source_, view, true)));
+  EXPECT_EQ(changes_, 0);
+  is_overtaken_ = false;
+  EXPECT_TRUE(run(follow_topics(watch_, source_, view, true)));
+  EXPECT_EQ(changes_, 1);
+}
+
+TEST_F(LateSettings, those_of_a_group_are_dropped) {
+  answer_with("errors.deadletterqueue.copy.record.enable", "true", metadata::ConfigSource::group);
+  context_.alter_configs = [this](const metadata::AlterConfigs&, const auto& done) {
+    ++changes_;
+    done(metadata::AlterConfigsReply());
+  };
+  watch_.groups["jobs"].is_share = true;
+  EXPECT_TRUE(run(follow_group_configs(watch_, source_)));
+  EXPECT_EQ(changes_, 0);
+  EXPECT_THAT(watch_.group_configs, IsEmpty());
+  is_overtaken_ = false;
+  EXPECT_TRUE(run(follow_group_configs(watch_, source_)));
+  EXPECT_EQ(changes_, 1);
+}
+
 // The copy is complete. The source has a permission for t, and the trash has another topic with that name.
 class PromotionBesideTrash : public PlannedPromotion {
  protected:

@@ -127,6 +127,9 @@ struct Watch {
   std::set<std::pair<std::string, PartitionId>> missing_offsets;   // by group, at the last such search
   std::set<std::pair<std::string, PartitionId>> vanished_offsets;  // that the source was seen to have, and then to lack
   uint64_t final_group_copies = 0;
+  // Counts how often promotions have begun to read the settings of topics or groups. A response to an earlier request
+  // is dropped, because nothing would correct it after the promotion.
+  uint64_t final_config_readings = 0;
   Readings acl_readings, quota_readings;
   bool is_promoting = false;
   SchemaPasses schema_passes;
