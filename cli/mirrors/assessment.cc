@@ -86,7 +86,8 @@ void assess_time(const MirrorDefinition& definition, const SourceSurvey& source,
   }
 }
 
-void assess_target(const SourceSurvey& source, const TargetSurvey& target, MirrorAssessment& result) {
+void assess_target(const SourceSurvey& source, const TargetSurvey& target, const std::string& name,
+                   MirrorAssessment& result) {
   constexpr double kFullShare = 0.7;
   std::vector<std::string>& problems = result.problems;
   if (!source.cluster_id.empty() && target.cluster_id == source.cluster_id) {
@@ -106,11 +107,22 @@ void assess_target(const SourceSurvey& source, const TargetSurvey& target, Mirro
   }
   std::map<std::string, Uuid> ids;
   for (const admin::TopicDescription& topic : target.topics) ids[topic.name] = topic.id;
+  const auto is_of_tenant = [&](const SurveyedTopic& one) {
+    const auto found = target.tenants_copies.find(one.name);
+    return found != target.tenants_copies.end() && found->second.source_cluster_id == source.cluster_id;
+  };
   const auto is_copy = [&](const SurveyedTopic& one) {
+    if (is_of_tenant(one)) {
+      const std::string& mirror = target.tenants_copies.at(one.name).mirror;
+      return mirror == name || mirror.ends_with("_" + name);
+    }
     return one.id != Uuid() && ids.contains(one.name) && ids.at(one.name) == one.id;
   };
   name_topics(problems, source, "The target already has its own", ", which the mirror would skip.",
-              [&](const SurveyedTopic& one) { return ids.contains(one.name) && !is_copy(one); });
+              [&](const SurveyedTopic& one) { return ids.contains(one.name) && !is_of_tenant(one) && !is_copy(one); });
+  name_topics(problems, source, "A tenant's mirror has already copied",
+              ", which another mirror would skip. To check the tenant's mirror, give its name.",
+              [&](const SurveyedTopic& one) { return is_of_tenant(one) && !is_copy(one); });
   name_topics(result.warnings, source, "The target already has a copy of", ".", is_copy);
   double needed = 0;
   for (const SurveyedTopic& topic : source.topics)
@@ -133,7 +145,7 @@ bool brings_schemas(const MirrorDefinition& definition, const SourceSurvey& sour
 }
 
 MirrorAssessment assess_mirror(const MirrorDefinition& definition, const SourceSurvey& source,
-                               const std::optional<TargetSurvey>& target) {
+                               const std::optional<TargetSurvey>& target, const std::string& name) {
   MirrorAssessment result;
   for (const SurveyedTopic& topic : source.topics) {
     result.partitions += topic.partitions;
@@ -150,7 +162,7 @@ MirrorAssessment assess_mirror(const MirrorDefinition& definition, const SourceS
   assess_permissions(definition, source, result);
   assess_selection(definition, source, result);
   assess_time(definition, source, result);
-  if (target) assess_target(source, *target, result);
+  if (target) assess_target(source, *target, name, result);
   return result;
 }
 

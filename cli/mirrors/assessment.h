@@ -28,7 +28,8 @@ struct MirrorAssessment {
 };
 
 bool brings_schemas(const MirrorDefinition& definition, const SourceSurvey& source);
+// `name` is that of the mirror or its KafkaMirror, which may exist already.
 MirrorAssessment assess_mirror(const MirrorDefinition& definition, const SourceSurvey& source,
-                               const std::optional<TargetSurvey>& target);
+                               const std::optional<TargetSurvey>& target, const std::string& name = {});
 
 }  // namespace millrace::cli

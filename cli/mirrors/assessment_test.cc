@@ -64,6 +64,21 @@ TEST_F(MirrorCheck, FindsWhatTheTargetLacks) {
   expect_problems({"same cluster ID"});
 }
 
+TEST_F(MirrorCheck, KnowsATenantsCopyAlthoughItHasAnotherId) {
+  source_.topics.front().id = Uuid::from_random(1, 2);
+  target_.topics.push_back({.name = "orders"});
+  target_.topics.back().id = Uuid::from_random(3, 4);
+  target_.tenants_copies["orders"] = {"shop_move", "old"};
+  for (const char* name : {"move", "shop_move"}) {
+    const MirrorAssessment result = assess_mirror(definition_, source_, target_, name);
+    EXPECT_EQ(join(result.problems, ""), "");
+    EXPECT_EQ(join(result.warnings, ""), "The target already has a copy of topic orders.");
+  }
+  expect_problems({"A tenant's mirror has already copied topic orders"});
+  target_.tenants_copies["orders"].source_cluster_id = "another";
+  expect_problems({"its own topic orders"});
+}
+
 TEST_F(MirrorCheck, TheProposalGrowsWithTheLoad) {
   const auto proposed = [&] {
     const ProposedCluster size = propose_cluster(source_, 3);

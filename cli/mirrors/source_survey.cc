@@ -194,6 +194,23 @@ double free_bytes_of(kafka_client::Cluster& cluster) {
   return total;
 }
 
+// Empty if the login may not list the mirrors.
+std::map<std::string, TenantsCopy> tenants_copies_of(kafka_client::Cluster& target) {
+  namespace states = protocol::mirror_state;
+  std::map<std::string, TenantsCopy> copies;
+  const Result<MirrorAnswer> listed = manage_mirrors(target, MirrorAction::list, MirrorRequest(), Duration::zero());
+  if (!listed) return copies;
+  const auto is_prefixes = [](const auto& one) { return one.name == protocol::mirror_property::kTenantPrefixes; };
+  for (const auto& mirror : listed->mirrors) {
+    if (std::ranges::none_of(mirror.properties, is_prefixes)) continue;
+    for (const auto& topic : mirror.topics) {
+      if (topic.state != states::kSkipped && topic.state != states::kDeleted)
+        copies[topic.name] = {mirror.name, mirror.source_cluster_id};
+    }
+  }
+  return copies;
+}
+
 }  // namespace
 
 Result<SourceSurvey> survey_source(kafka_client::Cluster& source, const NameFilter& has_topic,
@@ -224,6 +241,7 @@ Result<TargetSurvey> survey_target(kafka_client::Cluster& target) {
   for (const auto& feature : features.finalized_features) {
     if (feature.name == kafka_client::kMillraceFeature) survey.feature_level = feature.max_version_level;
   }
+  if (survey.feature_level >= kMirrorLevel) survey.tenants_copies = tenants_copies_of(target);
   if (target.brokers().empty()) return survey;
   const std::string id = std::to_string(target.brokers().front().id.value());
   if (const auto configs = read_configs(target, {{admin::ConfigResource::Type::broker, id}})) {

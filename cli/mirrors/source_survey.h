@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -46,6 +47,12 @@ struct SourceSurvey {
   std::string registry_problem{};
 };
 
+// It has another topic ID than its original.
+struct TenantsCopy {
+  std::string mirror;  // NAMESPACE_NAME
+  std::string source_cluster_id;
+};
+
 struct TargetSurvey {
   std::string cluster_id{};
   int32_t brokers = 0;
@@ -53,6 +60,7 @@ struct TargetSurvey {
   int32_t replication_factor = -1;  // the default; -1: unknown
   double free_bytes = -1;           // on all brokers together; -1: unknown
   std::vector<admin::TopicDescription> topics{};
+  std::map<std::string, TenantsCopy> tenants_copies{};  // by topic
 };
 
 using NameFilter = std::function<bool(const std::string&)>;

@@ -142,7 +142,7 @@ Status check_mirror(Session& session, const MirrorCheckOptions& options) {
     target = *std::move(survey);
   }
   TRY_ASSIGN(const SourceSurvey source, connect_and_survey(world, options));
-  const MirrorAssessment result = assess_mirror(options.definition, source, target);
+  const MirrorAssessment result = assess_mirror(options.definition, source, target, options.name);
   const std::string& cluster_name = session.target().cluster_name;
   const std::string manifests =
       proposed_manifests(options.name, cluster_name.empty() ? "main" : cluster_name, options.definition, source);
