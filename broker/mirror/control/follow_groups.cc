@@ -338,6 +338,8 @@ Task<Status> follow_groups(Watch& watch, Source& source, const SourceView& view,
     watch.groups.clear();
     co_return ok();
   }
+  // The driver's view comes from another task, and may still have the brokers of a former address.
+  if (view.bootstrap != source.access().spec.addresses) co_return Errc::conflict;
   if (!final.empty()) ++watch.final_group_copies;
   const uint64_t final_copies = watch.final_group_copies;
   const std::vector<GroupHere> here = co_await look_for_deleted_groups(watch, source.access().spec, reading);

@@ -174,6 +174,34 @@ TEST_F(TenantOffsets, a_group_of_a_lost_prefix_is_forgotten_although_the_source_
   EXPECT_EQ(commits(), "g");
 }
 
+// The source has named its broker, and the mirror is then replaced.
+class ReplacedMirror : public DeletedOffsets {
+ protected:
+  void replace(const std::string& property, const std::string& value) {
+    view_ = run(source_.view(std::nullopt)).value();
+    Mirror mirror = *find_mirror(*context_.image(), "m");
+    mirror.properties[property] = value;
+    record(metadata::MirrorRecord{"m", std::make_shared<const Mirror>(mirror)});
+    EXPECT_TRUE(run(watch_.prepare(source_)));
+  }
+
+  SourceView view_;
+};
+
+TEST_F(ReplacedMirror, it_does_not_connect_to_the_brokers_of_its_former_address) {
+  replace("bootstrap.servers", "elsewhere:9092");
+  const size_t connections = server_.connections();
+  EXPECT_FALSE(run(source_.view(std::nullopt)));
+  EXPECT_FALSE(run(follow_groups(watch_, source_, view_, {})));
+  EXPECT_EQ(server_.connections(), connections);
+}
+
+TEST_F(ReplacedMirror, it_keeps_the_brokers_if_the_address_stays) {
+  replace("topics.pattern", "t");
+  EXPECT_TRUE(run(source_.connect(BrokerId{0})));
+  EXPECT_TRUE(run(follow_groups(watch_, source_, view_, {})));
+}
+
 TEST_F(DeletedOffsets, a_topic_that_is_created_again_at_the_source_does_not_take_them_with_it) {
   follow(2);
   there_.clear();

@@ -82,6 +82,7 @@ Status Source::check_rights() {
 void Source::use(AccessPointer access) {
   tenants_mirror_.clear();
   if (access == access_) return;
+  if (access == nullptr || access_ == nullptr || access->spec.addresses != access_->spec.addresses) brokers_.clear();
   access_ = std::move(access);
   connections_.clear();
 }
@@ -137,6 +138,7 @@ Task<Result<SourceView>> Source::view(std::optional<std::vector<std::string>> to
   const protocol::MetadataRequest request = metadata_request(topics);
   CO_TRY_ASSIGN(const protocol::MetadataResponse response, co_await call(kAnyBroker, request));
   SourceView view{.cluster_id = response.cluster_id.value_or(""), .brokers = {}, .topics = {}};
+  view.bootstrap = access_->spec.addresses;
   for (const auto& broker : response.brokers) {
     if (broker.node_id >= 0) view.brokers[BrokerId{broker.node_id}] = {broker.host, static_cast<uint16_t>(broker.port)};
   }

@@ -27,6 +27,7 @@ struct SourceView {
   std::string cluster_id;
   std::map<BrokerId, io::Endpoint> brokers;
   std::map<std::string, SourceTopic, std::less<>> topics;
+  std::vector<io::Endpoint> bootstrap{};  // the mirror's addresses when the source was asked
 
   // Null unless the source has the topic that was copied, and lets this cluster see it.
   const SourceTopic* find(const std::string& name, const Uuid& id) const;
@@ -58,7 +59,9 @@ class Source {
 
   explicit Source(const Context& context) : context_(context) {}
 
-  void use(AccessPointer access);  // closes all connections if it differs from the last one
+  // Closes all connections if it differs from the last one. With other addresses, it also forgets the brokers, which
+  // would otherwise get the new login and keep naming themselves.
+  void use(AccessPointer access);
   // A tenant's source can hold a response back until the tenant has lost its rights. Until the next use(), call()
   // therefore fails once that mirror has been paused or changed.
   void follow_rights_of(const std::string& mirror);
