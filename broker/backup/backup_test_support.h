@@ -59,6 +59,7 @@ class BackupTest : public tiering::TieringTest {
       done(change(command));
     };
     context.commit_gates = [this] { return gates_; };
+    context.hold_topics = hold_topics_;
     backups_ = std::make_unique<Backups>(std::move(context));
     backups_->start();
   }
@@ -147,6 +148,7 @@ class BackupTest : public tiering::TieringTest {
 
   Uuid plain_;
   std::function<void(Step)> before_step_, after_step_;
+  std::function<void(Duration)> hold_topics_;  // for the next start
   std::vector<std::shared_ptr<transactions::CommitGate>> gates_;
   BackupMetrics backup_metrics_;
   std::unique_ptr<Backups> backups_;

@@ -23,6 +23,7 @@ struct Context : tiering::Context {
   std::function<void(BrokerId, Step, Bytes, Duration timeout, std::function<void(Result<Bytes>)>)> call_broker;
   std::function<void(metadata::ChangeRecovery, std::function<void(Status)>)> change_metadata;  // on this broker
   std::function<std::vector<std::shared_ptr<transactions::CommitGate>>()> commit_gates;
+  std::function<void(Duration)> hold_topics{};  // see LocalController::hold_topics()
 
   std::string text(const ConfigKey& key) const { return effective_broker_config(*images->load(), key, config); }
   int64_t intervals_ms(int64_t count) const { return count * setting(metadata::kBackupIntervalMs); }

@@ -109,6 +109,29 @@ TEST_F(BackupTest, an_election_during_a_round_makes_its_point_inconsistent) {
   EXPECT_THAT(restore("plain", "copy"), HasSubstr("only inconsistent"));
 }
 
+TEST_F(BackupTest, a_client_that_keeps_creating_topics_does_not_spoil_every_round) {
+  bool is_held = false;
+  int holds = 0, created = 0;
+  hold_topics_ = [&](Duration time) {
+    is_held = time > Duration::zero();
+    holds += is_held ? 1 : 0;
+  };
+  restart_broker();
+  trickle(2);
+  EXPECT_EQ(holds, 0);
+  before_step_ = [&](Step step) {
+    EXPECT_FALSE(is_held && step == Step::upload);
+    if (step != Step::prepare || is_held) return;
+    create("new" + std::to_string(created++), 1);
+    publish_all();
+  };
+  const Timestamp began = machine_.clock.wall_ms();
+  trickle(5);
+  EXPECT_GT(created, 1);
+  EXPECT_GT(state().last_consistent, began + 3000);
+  EXPECT_EQ(state().problem, "");
+}
+
 TEST_F(BackupTest, records_that_are_deleted_during_a_round_are_in_its_point) {
   trickle(1);
   Timestamp time = 0;

@@ -19,6 +19,8 @@ using std::chrono::milliseconds;
 constexpr int kQuickRetries = 3;  // A problem is reported only after these.
 constexpr int64_t kClockSkewMaxMs = 60'000;
 constexpr Duration kCheckInterval = std::chrono::milliseconds(500);  // for a new controller or a new interval
+constexpr Duration kTopicsHeldMax = std::chrono::seconds(2);
+constexpr Duration kTopicsSettle = std::chrono::milliseconds(250);  // for the leaders to open the last new logs
 
 std::string point_key(const Uuid& backup, const Point& point) {
   return tiering::hex_of(backup) + "/" + PointName{point.time, point.inconsistency.empty()}.key();
@@ -42,6 +44,7 @@ Task<Done> Scheduler::run() {
     } else if (left <= kCheckInterval) {
       began = context_.clock->now();
       const Status outcome = co_await advance();
+      release_topics();
       co_await report(outcome);
     }
   }
@@ -66,9 +69,19 @@ Task<Status> Scheduler::advance() {
   const bool is_sweep_due = !current.anchors.empty() && current.anchors.front() != swept_to_;
   const milliseconds pause(context_.intervals_ms(is_sweep_due ? metadata::kIdleBackupIntervals : kPackIntervals));
   if (pruning_.running() == 0 && context_.clock->now() - pause >= pruned_at_) pruning_.add(prune(current));
+  // A client that keeps creating topics would otherwise spoil every round.
+  if (std::exchange(was_disturbed_, false)) {
+    holds_topics_ = true;
+    context_.hold_topics(kTopicsHeldMax);
+    co_await context_.sleep(kTopicsSettle);
+  }
   image = context_.images->load();
   if (recovery_of(*image).backup != current) co_return Errc::conflict;
   co_return co_await write_point(image);
+}
+
+void Scheduler::release_topics() {
+  if (std::exchange(holds_topics_, false)) context_.hold_topics(Duration::zero());
 }
 
 // Loads the last point after a change of the controller, and notices an emptied bucket.
@@ -149,7 +162,11 @@ Task<Status> Scheduler::write_point(metadata::ImagePointer image) {
     BackupState claim = state;
     claim.claimed = point.time;
     CO_TRY(co_await context_.set_backup(state, claim));
-    round.confirm(*context_.images->load());
+    const metadata::ImagePointer confirmed = context_.images->load();
+    round.confirm(*confirmed);
+    release_topics();
+    was_disturbed_ = context_.hold_topics && !point.inconsistency.empty() &&
+                     !metadata::TopicChanges::between(last_->image ? *last_->image : *image, *confirmed).empty();
     co_await round.upload();
     // Each time is claimed once, so no key of a point is written twice.
     ENSURE(point.time > state.claimed && point.time == claim.claimed);

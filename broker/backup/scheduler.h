@@ -21,6 +21,7 @@ class Scheduler {
   // Runs a round unless nothing has changed. It commits the time before any upload, and the point after all objects
   // and the point itself are stored. It also fails if the point is inconsistent, but commits that point.
   Task<Status> write_point(metadata::ImagePointer image);
+  void release_topics();
   // Returns each broker's answer to Step::activity, or nothing if one has failed.
   using Activity = std::optional<std::vector<uint64_t>>;
   Task<Activity> ask_for_activity(metadata::ImagePointer image);
@@ -46,6 +47,9 @@ class Scheduler {
     Activity activity;  // from before it began
   };
   std::optional<IdleRound> idle_;
+  // Whether the last point is inconsistent, and topics have changed since the one before it.
+  bool was_disturbed_ = false;
+  bool holds_topics_ = false;
   int failures_ = 0;  // in a row
   TimePoint check_at_ = TimePoint::min(), pruned_at_ = TimePoint::min();
   TimePoint expired_at_ = TimePoint::min();

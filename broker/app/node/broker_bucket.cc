@@ -43,6 +43,9 @@ void Broker::open_backups() {
   context.change_metadata = [this](auto command, auto done) {
     quorum.controller_here->change_recovery(std::move(command), std::move(done));
   };
+  context.hold_topics = [this](Duration time) {
+    if (const auto controller = quorum.member->host().controller()) controller->hold_topics(time);
+  };
   context.commit_gates = [this] { return coordinators.transactions->coordinator().gates(); };
   coordinators.backups = std::make_shared<backup::Backups>(std::move(context));
 }

@@ -1,6 +1,9 @@
 #include "broker/metadata/controller/controller.h"
 
+#include <functional>
 #include <utility>
+#include <variant>
+#include <vector>
 
 #include "broker/base/mutex.h"
 #include "broker/machine/runner.h"
@@ -58,17 +61,21 @@ class MachineController final : public LocalController {
   ~MachineController() override { MachineController::stop(); }
 
   void create_topics(CreateTopics command, Done<CreateTopicsReply> done) override {
-    create({std::make_shared<const CreateTopics>(std::move(command)), std::move(done)});
+    Creation creation{std::make_shared<const CreateTopics>(std::move(command)), std::move(done)};
+    unless_held([this, creation = std::move(creation)]() mutable { create(std::move(creation)); });
   }
   void delete_topics(DeleteTopics command, Done<DeleteTopicsReply> done) override {
-    submit_with(
-        [this, command = std::move(command)](const ControllerState& state, machine::Now now) {
-          return decide_deletion(state.image(), state.loads, command, context_at(now));
-        },
-        std::move(done));
+    auto deletion = [this, command = std::move(command)](const ControllerState& state, machine::Now now) {
+      return decide_deletion(state.image(), state.loads, command, context_at(now));
+    };
+    unless_held([this, deletion = std::move(deletion), done = std::move(done)]() mutable {
+      submit_with(std::move(deletion), std::move(done));
+    });
   }
   void create_partitions(CreatePartitions command, Done<CreatePartitionsReply> done) override {
-    submit_growth(std::move(command), std::move(done));
+    unless_held([this, command = std::move(command), done = std::move(done)]() mutable {
+      submit_growth(std::move(command), std::move(done));
+    });
   }
   void alter_configs(AlterConfigs command, Done<AlterConfigsReply> done) override {
     submit(std::move(command), std::move(done));
@@ -80,7 +87,10 @@ class MachineController final : public LocalController {
     submit(std::move(command), std::move(done));
   }
   void change_recovery(ChangeRecovery command, Done<Unit> done) override {
-    submit(std::move(command), std::move(done));
+    if (!std::holds_alternative<UndeleteTopic>(command.change)) return submit(std::move(command), std::move(done));
+    unless_held([this, command = std::move(command), done = std::move(done)]() mutable {
+      submit(std::move(command), std::move(done));
+    });
   }
   void register_broker(RegisterBroker command, Done<RegisterBrokerReply> done) override {
     submit(std::move(command), std::move(done));
@@ -136,8 +146,17 @@ class MachineController final : public LocalController {
   }
   void commit_remote_log(CommitRemoteLog command, Done<Unit> done) override { submit(command, std::move(done)); }
   void change_mirrors(ChangeMirrors command, Done<Unit> done) override {
-    if (std::holds_alternative<FollowTopic>(command.change)) return submit_growth(std::move(command), std::move(done));
-    submit(std::move(command), std::move(done));
+    if (!std::holds_alternative<FollowTopic>(command.change)) return submit(std::move(command), std::move(done));
+    unless_held([this, command = std::move(command), done = std::move(done)]() mutable {
+      submit_growth(std::move(command), std::move(done));
+    });
+  }
+  void hold_topics(Duration time) override {
+    {
+      MutexLock lock(mutex_);
+      held_until_ = clock_.now() + time;
+    }
+    create_waiting();
   }
   void forget_tier(ForgetTier command, Done<Unit> done) override { submit(command, std::move(done)); }
   void set_voters(SetVoters command, Done<Unit> done) override { submit(std::move(command), std::move(done)); }
@@ -222,13 +241,25 @@ class MachineController final : public LocalController {
     waiting_.push_back(creation);
     return ok();
   }
-  void create_waiting() {
-    std::vector<Creation> waiting;
+  bool is_held() const REQUIRES(mutex_) { return !is_stopped_ && clock_.now() < held_until_; }
+  void unless_held(std::function<void()> submission) {
     {
       MutexLock lock(mutex_);
+      if (is_held() && held_.size() < kLimits.commands_max) return held_.push_back(std::move(submission));
+    }
+    submission();
+  }
+  void create_waiting() {
+    std::vector<Creation> waiting;
+    std::vector<std::function<void()>> held;
+    {
+      MutexLock lock(mutex_);
+      if (is_held()) return;
       waiting.swap(waiting_);
+      held.swap(held_);
     }
     for (Creation& creation : waiting) create(std::move(creation));
+    for (const std::function<void()>& submission : held) submission();
   }
 
   DecisionContext context_at(machine::Now now, const ControllerState* state = nullptr) const {
@@ -300,6 +331,8 @@ class MachineController final : public LocalController {
   Mutex mutex_;
   bool is_stopped_ GUARDED_BY(mutex_) = false;
   std::vector<Creation> waiting_ GUARDED_BY(mutex_);  // for brokers to learn of a deletion
+  TimePoint held_until_ GUARDED_BY(mutex_) = TimePoint::min();
+  std::vector<std::function<void()>> held_ GUARDED_BY(mutex_);
   std::unique_ptr<machine::Runner<ControllerState>> machine_;
 };
 

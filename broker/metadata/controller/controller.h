@@ -102,6 +102,9 @@ class LocalController : public Controller {
   virtual void take_assessment(Assessment assessment, Done<std::string> done) = 0;
   virtual void commit_remote_log(CommitRemoteLog command, Done<Unit> done) = 0;
   virtual void change_mirrors(ChangeMirrors command, Done<Unit> done) = 0;
+  // Puts off the commands that create, grow or delete topics, so that the backup can take a consistent point. A time of
+  // zero ends that. So does the first heartbeat or tick after the time has passed.
+  virtual void hold_topics(Duration time) = 0;
   virtual void forget_tier(ForgetTier command, Done<Unit> done) = 0;
   virtual void describe_cluster(Done<ClusterReport> done) = 0;
   virtual void set_voters(SetVoters command, Done<Unit> done) = 0;  // call after each change of the quorum

@@ -249,6 +249,33 @@ TEST_F(ControllerTest, readers_on_other_threads_always_hold_a_whole_image) {
   EXPECT_EQ(images.load()->topics().size(), 200u);
 }
 
+TEST_F(ControllerTest, changes_of_topics_wait_until_a_hold_has_ended) {
+  constexpr std::chrono::milliseconds kHold{100};
+  bring_up();
+  create("old");
+  EXPECT_EQ(seen(), Events{"old created"});
+  controller->hold_topics(kHold);
+  create("a");
+  controller->create_partitions({.topics = {{.name = "old", .count = 5}}},
+                                [this](const auto&) { events.emplace_back("grown"); });
+  controller->delete_topics({{std::string("old")}}, [this](const auto&) { events.emplace_back("deleted"); });
+  beat(0);
+  EXPECT_EQ(seen(), Events{});
+  controller->hold_topics(Duration::zero());
+  EXPECT_EQ(seen(), Events({"a created", "grown", "deleted"}));
+
+  controller->hold_topics(kHold);
+  create("b");
+  clock.passed += kHold;
+  beat(0);
+  EXPECT_EQ(seen(), Events{"b created"}) << "it ends by itself";
+
+  controller->hold_topics(kHold);
+  create("c");
+  controller->stop();
+  EXPECT_EQ(seen().size(), 1u) << "a controller that stops answers those that wait";
+}
+
 TEST_F(ControllerTest, a_topic_is_created_again_when_no_broker_can_take_it_for_the_deleted_one) {
   bring_up();
   create("t");
