@@ -134,8 +134,8 @@ struct Plan {
   std::vector<FollowTopic> commands;  // with an empty configuration where it must be read
   std::vector<TopicStep> forgotten;
   bool is_finished = false;
-  std::vector<std::string>
-      twins;  // that no mirror here knows, and that the source has with the same ID or as a tenant's
+  // The source has these with the same ID or as a tenant's. No mirror here knows them, or only one of a tenant does.
+  std::vector<std::string> twins;
   std::map<std::string, std::string> skipped;
 };
 
@@ -187,7 +187,11 @@ Plan plan(const Watch& watch, const Spec& spec, const metadata::ClusterImage& im
     const MirroredTopic* const entry = find_mirrored(image, here->id);
     const bool may_be_same =
         here->id == topic.id || (spec.tenant_prefixes && (entry == nullptr || entry->source_id == topic.id));
-    if (may_be_same && entry == nullptr) result.twins.push_back(name);
+    // An old primary does not yield what a tenant's mirror copies from elsewhere, so that must be reported.
+    const Mirror* const holder = entry == nullptr ? nullptr : find_mirror(image, entry->mirror);
+    const bool is_left_to_tenant = holder != nullptr && !spec.tenant_prefixes &&
+                                   holder->properties.contains(protocol::mirror_property::kTenantPrefixes);
+    if (may_be_same && (entry == nullptr || is_left_to_tenant)) result.twins.push_back(name);
     if (!may_be_same)
       result.skipped[name] =
           is_registry_topic(name, watch.context.config)

@@ -90,6 +90,30 @@ TEST_F(FollowOfDeletedTopic, it_ends_when_the_source_says_that_it_lacks_the_topi
   EXPECT_FALSE(is_pending());
 }
 
+using TenantsCopyInPrimary = ControlTest;
+
+TEST_F(TenantsCopyInPrimary, it_counts_as_skipped_once_the_standby_has_promoted_it) {
+  const Mirror tenants{.name = "shop_old",
+                       .properties = {{std::string(protocol::mirror_property::kTenantPrefixes), "t"}}};
+  record(metadata::MirrorRecord{tenants.name, std::make_shared<const Mirror>(tenants)});
+  create("t", id_, 1);
+  put({.id = id_, .name = "t", .mirror = tenants.name, .source_id = Uuid::from_random(3, 4)});
+  show_at_source("t", id_);
+  watch_.source_has_mirrors = true;
+  Response listed;
+  auto& at_standby = listed.mirrors.emplace_back().topics.emplace_back();
+  at_standby.name = "t";
+  server_.serve<Request>([&](const Request&) { return listed; });
+  const auto is_skipped = [&](std::string_view state) {
+    at_standby.state = state;
+    const SourceView view = run(source_.view(std::nullopt)).value();
+    EXPECT_TRUE(run(follow_topics(watch_, source_, view, false)));
+    return watch_.skipped.contains("t");
+  };
+  EXPECT_FALSE(is_skipped(protocol::mirror_state::kCopying));
+  EXPECT_TRUE(is_skipped(protocol::mirror_state::kPromoted));
+}
+
 // This cluster has the topic t with three partitions. Its mirror "back" is of the standby, and m is of a third cluster.
 class HandOverDecisions : public ControlTest {
  protected:
