@@ -140,10 +140,10 @@ TEST_F(MirrorDecisions, a_copied_permission_that_was_revoked_here_does_not_retur
   EXPECT_EQ(change(FollowTopic{"n", "u", Uuid::from_random(5, 6), Uuid(), {LeaderEpoch{0}}, ConfigValues(), 3}), "ok");
   for (const char* const mirror : {"m", "n"}) EXPECT_EQ(change(FollowAcls{mirror, {acl}}), "ok");
   cluster_.state.apply(cluster_.image().applied.next(), AclRecord{acl, false});
-  EXPECT_EQ(change(FollowAcls{"n", {acl}}), "ok");
-  EXPECT_EQ(change(FollowAcls{"m", {}}), "ok");
-  EXPECT_EQ(change(FollowAcls{"n", {acl}}), "ok");
-  EXPECT_TRUE(!cluster_.image().acls || cluster_.image().acls->all.find(acl) == nullptr);
+  for (const FollowAcls& command : {FollowAcls{"n", {acl}}, FollowAcls{"m", {}}, FollowAcls{"n", {acl}}}) {
+    EXPECT_EQ(change(command), "ok");
+    EXPECT_TRUE(!cluster_.image().acls || cluster_.image().acls->all.find(acl) == nullptr);
+  }
 }
 
 TEST_F(MirrorDecisions, a_denial_that_two_sources_have_stays_for_the_topics_of_the_other_mirror) {
