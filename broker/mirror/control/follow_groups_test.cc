@@ -189,7 +189,7 @@ class ReplacedMirror : public DeletedOffsets {
 };
 
 TEST_F(ReplacedMirror, it_does_not_connect_to_the_brokers_of_its_former_address) {
-  replace("bootstrap.servers", "elsewhere:9092");
+  replace("bootstrap.servers", "elsewhere:1");
   const size_t connections = server_.connections();
   EXPECT_FALSE(run(source_.view(std::nullopt)));
   EXPECT_FALSE(run(follow_groups(watch_, source_, view_, {})));
