@@ -2,6 +2,7 @@
 //
 // - The finalizer and status.configKeys are written before the brokers get a key.
 // - If the dead-letter topic in use is no longer allowed, the group gets a name that makes its failed records wait.
+//   An invalid specification does not put that off, because it could later hit the topic of the group's next owner.
 // - A deleted KafkaGroup removes its keys. If another one describes the group, that one inherits them instead, and so
 //   replaces the configuration in a single step.
 
@@ -11,6 +12,7 @@
 #include "broker/metadata/config/group_config.h"
 #include "broker/metadata/config/refused_letters.h"
 #include "operator/api/kafka_group.h"
+#include "operator/api/typed.h"
 #include "operator/controller/execute/status.h"
 #include "operator/controller/kinds/kinds.h"
 #include "operator/controller/observe/observe.h"
@@ -60,10 +62,6 @@ Result<StoredGroup> read_group(Pass& pass, const api::KafkaGroup& group) {
   TRY_ASSIGN(stored.wanted_refusal, why_no_letters(pass, group, letters_topic(group.config)));
   TRY_ASSIGN(stored.used_refusal, why_no_letters(pass, group, letters_topic(stored.config)));
   return stored;
-}
-
-Result<GroupObserved> observe_group(Pass& pass, const api::KafkaGroup& group) {
-  return Result<GroupObserved>(read_group(pass, group));
 }
 
 kube::Object group_status(const std::optional<std::string>& name, const std::set<std::string>& keys) {
@@ -134,8 +132,8 @@ Result<Plan> plan_configuration(const Context& context, const api::KafkaGroup& g
 Result<Plan> plan_group(const Context& context, const api::KafkaGroup& group, const GroupObserved& observed) {
   const std::set<std::string> keys = plan::applied_keys(group.object);
   const kube::Object* const rival = context.rivals.empty() ? nullptr : &context.rivals.front();
-  if (group.is_deleting && (keys.empty() || context.refusal)) return Plan();
-  if (group.is_deleting && rival != nullptr && context.cluster->spec)
+  if (group.is_deleting && keys.empty()) return Plan();
+  if (group.is_deleting && !context.refusal && rival != nullptr && context.cluster->spec)
     return Plan{.steps = {hand_over(*rival, group, keys)}};
 
   Plan plan{.status = group_status({}, keys)};
@@ -166,13 +164,31 @@ Result<Plan> plan_group(const Context& context, const api::KafkaGroup& group, co
   return plan;
 }
 
+// An API server accepts any value in spec.config. The group keeps its configuration, but no topic that it has lost.
+Result<Plan> plan_invalid_group(Pass& pass, const Error& why) {
+  Plan plan = invalid_spec(why);
+  if (!pass.cluster->spec || !pass.object.has({"status", "groupName"})) return plan;
+  auto group = api::read_identity<api::KafkaGroup>(pass.object);
+  group.group = api::name_in_kafka(pass.object);
+  if (pass.refusal) return plan_group(pass, group, read_group(pass, group));
+  if (!plan::applied_keys(pass.object).contains(kLettersKey)) return plan;
+  TRY_ASSIGN(const StoredGroup stored, read_group(pass, group));
+  hold_letters(group, stored, stored.used_refusal, plan);
+  return plan;
+}
+
+Result<Plan> observe_and_plan_group(Pass& pass) {
+  const Result<api::KafkaGroup> group = api::KafkaGroup::from(pass.object);
+  return group ? plan_group(pass, *group, read_group(pass, *group)) : plan_invalid_group(pass, group.error());
+}
+
 }  // namespace
 
 Kind group_kind() {
   return {.name = "KafkaGroup",
           .noun = "group",
           .finalizer = kGroupFinalizer,
-          .plan = observe_and_plan(observe_group, plan_group),
+          .plan = observe_and_plan_group,
           .parent_of = api::cluster_of,
           .refusal =
               [](const api::KafkaCluster& cluster, const kube::Object& group) {

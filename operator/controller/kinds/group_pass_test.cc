@@ -173,7 +173,7 @@ TEST_F(GroupPassTest, another_namespace_needs_admission_and_its_prefixes) {
   EXPECT_EQ(remove("two"), "gone");
   apply(cluster());
   EXPECT_EQ(remove("one", "shop"), "gone");
-  EXPECT_EQ(stored(), "errors.deadletterqueue.topic.name=dlq.shop.jobs;");
+  EXPECT_EQ(stored(), "errors.deadletterqueue.topic.name=dlq.shop.jobs.millrace-refused;");
 }
 
 TEST_F(GroupPassTest, without_prefixes_the_dead_letter_topic_must_not_belong_to_another_team) {
@@ -220,6 +220,35 @@ TEST_F(GroupPassTest, dead_letters_are_held_back_while_the_namespace_is_not_admi
   apply(cluster("{topicNamespaces: [shop]}"));
   EXPECT_EQ(pass("one", "shop"), "ready");
   EXPECT_EQ(stored(), key + "=dlq.jobs;");
+}
+
+TEST_F(GroupPassTest, an_invalid_resource_cannot_save_the_hold_for_the_next_owner) {
+  const std::string key = "errors.deadletterqueue.topic.name";
+  apply(cluster("{topicNamespaces: [shop]}"));
+  EXPECT_EQ(put("one", key + ": dlq.shop", "shop"), "ready");
+  make_invalid({"KafkaGroup", "shop", "one"});
+  apply(cluster());
+  EXPECT_EQ(pass("one", "shop"), "NamespaceNotAllowed");
+  EXPECT_EQ(stored(), key + "=dlq.shop.millrace-refused;");
+
+  ASSERT_TRUE(other_->alter_config(resource_, {{key, "dlq.bank"}}));
+  Json repaired = store_->get({"KafkaGroup", "shop", "one"})->json();
+  repaired["spec"].erase("config");
+  ASSERT_TRUE(store_->update(kube::Object(repaired)));
+  EXPECT_EQ(pass("one", "shop"), "NamespaceNotAllowed");
+  EXPECT_EQ(remove("one", "shop"), "gone");
+  EXPECT_EQ(stored(), key + "=dlq.bank;");
+}
+
+TEST_F(GroupPassTest, an_invalid_resource_keeps_no_topic_of_another_team) {
+  const std::string key = "errors.deadletterqueue.topic.name";
+  apply(cluster("{topicNamespaces: ['*']}"));
+  EXPECT_EQ(put("one", key + ": dlq.jobs", "shop"), "ready");
+  apply(topic_from("bank", "dlq.jobs"));
+  settle();
+  make_invalid({"KafkaGroup", "shop", "one"});
+  EXPECT_EQ(pass("one", "shop"), "InvalidSpec");
+  EXPECT_EQ(stored(), key + "=dlq.jobs.millrace-refused;");
 }
 
 TEST_F(GroupPassTest, a_deletion_waits_for_a_cluster_that_is_down_or_paused_but_not_for_one_that_goes) {
