@@ -21,8 +21,9 @@ class ForwardedReply final : public ReplySink {
     done_(without_size(frame));  // the transport adds its own size
   }
   bool is_open() const override { return true; }
-  void refuse(uint64_t, CloseReason, std::string_view detail) override {
-    done_(Error{Errc::connection_closed, std::string(detail)});
+  void refuse(uint64_t, CloseReason reason, std::string_view detail) override {
+    // After connection_closed, the sender may repeat the request until its timeout.
+    done_(Error{reason == CloseReason::malformed ? Errc::malformed : Errc::connection_closed, std::string(detail)});
   }
   bool try_elsewhere() override {
     done_(Error{Errc::not_controller, "the controller on this broker has just stopped"});

@@ -118,6 +118,18 @@ TEST_P(ForwardingTest, what_is_not_for_the_controller_or_cannot_be_read_is_refus
                                        Errc::connection_closed}));
 }
 
+TEST_P(ForwardingTest, a_body_that_cannot_be_read_does_not_look_like_a_lost_answer) {
+  start();
+  handlers_.front().on_controller = true;
+  handlers_.front().run = [](RawRequest raw) { refuse_body(std::move(raw), Error{Errc::malformed, "a long string"}); };
+  ForwardedRequests requests(services_, *client_loop_);
+  std::optional<Errc> error;
+  requests.serve({Bytes::copy_of(request(9, "now").substr(4))},
+                 [&](const Result<Bytes>& got) { error = got ? Errc::conflict : got.error().code; });
+  settle();
+  EXPECT_EQ(error, Errc::malformed);
+}
+
 TEST_P(ForwardingTest, a_request_that_finds_its_controller_gone_is_not_answered_but_given_back) {
   start();
   handlers_.front().on_controller = true;
