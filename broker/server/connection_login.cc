@@ -51,8 +51,8 @@ bool Connection::passes_login(protocol::ApiKey api) {
   const Principal* const principal = info_->login->principal();
   if (principal == nullptr || !principal->has_logged_in) return true;
   if (info_->principal.has_logged_in && info_->principal.groups == principal->groups) return true;
-  // Waiting requests need the old object as their key in the purgatory. There are none at the first login, and none
-  // once a client has read the response to its reauthentication.
+  // Waiting requests would keep the former groups. There are none at the first login, and none once a client has read
+  // the response to its reauthentication.
   if (info_->principal.has_logged_in && slots_.size() - first_slot_ > 1) {
     close(CloseReason::authentication, "the groups of user " + principal->user + " have changed while requests wait");
     return false;

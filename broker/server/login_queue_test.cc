@@ -80,6 +80,17 @@ TEST_P(LoginQueueTest, only_the_clients_own_delay_counts_against_its_time_for_th
   EXPECT_EQ(closed(CloseReason::authentication), 1U);
 }
 
+TEST_P(LoginQueueTest, a_connection_keeps_its_key_in_the_purgatory_when_its_user_changes) {
+  ConnectionInfo before, other;
+  EXPECT_NE(watch_key(&before), watch_key(&other));
+  before.login = std::make_shared<CostlyLogin>(clock_);
+  other.login = std::make_shared<CostlyLogin>(clock_);
+  ConnectionInfo after = before;
+  after.principal.groups = std::make_shared<const std::vector<std::string>>();
+  EXPECT_EQ(watch_key(&before), watch_key(&after));
+  EXPECT_NE(watch_key(&before), watch_key(&other));
+}
+
 TEST_P(LoginQueueTest, logins_that_have_begun_go_first_but_do_not_starve_new_ones) {
   const auto queue = std::make_shared<LoginQueue>(*client_loop_, clock_);
   std::string order;

@@ -4,8 +4,14 @@
 
 #include "broker/base/ensure.h"
 #include "broker/io/short_tasks.h"
+#include "broker/server/request_context.h"
 
 namespace millrace::server {
+
+WatchKey watch_key(const ConnectionInfo* connection) {
+  const void* const login = connection->login.get();
+  return watch_key(login != nullptr ? login : static_cast<const void*>(connection));
+}
 
 // An operation changes once from waiting to finished. While one thread calls `ready`, other threads that wake the
 // operation only note that `ready` must be called again or that the operation must end.

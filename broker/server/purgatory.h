@@ -20,10 +20,14 @@ class Partition;
 
 namespace millrace::server {
 
+struct ConnectionInfo;
+
 // Identifies what an operation waits for: the address of an object that the operation keeps alive, or any 64-bit number
 // that cannot be confused with an address.
 using WatchKey = uint64_t;
 inline WatchKey watch_key(const void* object) { return reinterpret_cast<uintptr_t>(object); }
+// The same for all objects that a connection has in turn, because a share session outlasts a reauthentication.
+WatchKey watch_key(const ConnectionInfo* connection);
 inline constexpr WatchKey kPartitionsOpened = 1;     // woken when partitions have been opened here
 inline constexpr WatchKey kRemoteBlocksArrived = 2;  // woken when a download from the bucket has ended
 

@@ -13,7 +13,7 @@ from tests.support.harness import BINARIES, Cluster, free_ports, run, until
 from tests.support.secure import Client, Refused, acl, add_listeners, error_codes, new_file
 
 CLAIM = "millrace.sasl.oauthbearer.groups.claim.name"
-TOPIC_DENIED, TOKEN_NOT_ALLOWED = 29, 64
+TOPIC_DENIED, TOKEN_NOT_ALLOWED, SHARE_SESSION_NOT_FOUND = 29, 64, 122
 RENEWAL_PAUSE_SECONDS = 1.05  # A connection may authenticate again once a second.
 token = ISSUERS[1].token
 
@@ -79,6 +79,19 @@ class Groups(SecureTest):
         self.assertEqual(write(client, "t"), 0)
         answer = client.bearer(token()).ask("Fetch", 12, ReplicaId=-1, MaxBytes=9999, SessionId=first["SessionId"], SessionEpoch=1)
         self.assertEqual(error_codes(answer["Responses"]), {TOPIC_DENIED})
+
+    def test_a_share_session_ends_with_a_connection_whose_groups_have_changed(self):
+        self.open()
+        self.admin.allow(acl("olga", "READ", "GROUP"))
+        client, epochs = self.login(groups=["dev"]), itertools.count()
+
+        def step(sender):
+            return sender.ask("ShareFetch", 1, GroupId="q", MemberId="m", ShareSessionEpoch=next(epochs))["ErrorCode"]
+
+        self.assertEqual(step(client), 0)
+        self.assertEqual(step(client.bearer(token(groups=[]))), 0)
+        client.socket.close()
+        until(lambda: step(self.admin) == SHARE_SESSION_NOT_FOUND, "the session ends")
 
     def test_a_connection_that_changes_its_groups_behind_a_waiting_request_is_closed(self):
         self.open()
