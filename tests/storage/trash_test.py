@@ -154,7 +154,7 @@ class Trash(ClusterTest):
 
     def test_each_action_needs_all_of_its_permissions(self):
         cases = [(PURGE, "", [("DELETE", "a")]), (UNDELETE, "", [("DELETE", "b"), ("CREATE", "b")]),
-                 (UNDELETE, "new", [("DELETE", "c"), ("READ", "c"), ("CREATE", "new")])]
+                 (UNDELETE, "new", [("DELETE", "c"), ("READ", "c"), ("CREATE", "new"), ("WRITE", "new")])]
         rights = [right for *_, needed in cases for right in needed]
         users = {right: "without-" + "-".join(right) for right in rights}
         self.prepare(authorizer_class_name=AUTHORIZER, super_users="User:ANONYMOUS", sasl_enabled_mechanisms="PLAIN",

@@ -37,7 +37,7 @@ void list_trash(const metadata::ClusterImage& image, const Access& access, const
             [](const auto& a, const auto& b) { return a.deleted_ms > b.deleted_ms; });
 }
 
-// Another name has other ACLs, so choosing it amounts to reading the topic.
+// Another name has other ACLs, so choosing it amounts to reading one topic and writing to the other.
 std::optional<security::Denial> deny_trash_change(const Access& access, TrashAction action, const std::string& former,
                                                   const std::string& name) {
   std::optional<security::Denial> denial;
@@ -47,6 +47,7 @@ std::optional<security::Denial> deny_trash_change(const Access& access, TrashAct
   if (!denial && name != former) denial = access.deny(on_topic(Operation::read, former));
   // Clients cannot write to the registry's topic, so they must not bring their own records under its name.
   if (!denial && name != former && name == metadata::kSchemasTopic) denial = access.deny(on_cluster(Operation::alter));
+  if (!denial && name != former) denial = access.deny(on_topic(Operation::write, name));
   if (!denial && !access.has(on_cluster(Operation::create))) denial = access.deny(on_topic(Operation::create, name));
   return denial ? denial : access.begin_change(on_topic(Operation::create, name), "undelete " + former);
 }
