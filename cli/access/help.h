@@ -41,7 +41,8 @@ With `-o json`, it prints the fields of `acl list`, and `result`.
 )"},
     VerbHelp{"acl check", R"(
 The command applies the rules of Kafka's `StandardAuthorizer`, and shows the ACLs that decide. It
-exits with code 0 for either answer, and prints the same warnings as `acl add`.
+exits with code 0 for either answer, and prints the same warnings as `acl add`. For `Create` and
+`Delete` on a topic, it also considers the same permission on the cluster.
 
   $ millrace acl check --principal User:anna --operation Write --topic orders-eu
   $ millrace acl check --principal User:anna --member-of analysts interns --operation Read --topic payments

@@ -114,6 +114,14 @@ std::optional<AccessQuestion> about_original(AccessQuestion question) {
   return question;
 }
 
+std::optional<AccessQuestion> about_cluster(AccessQuestion question) {
+  const bool has_both = question.operation == AclOperation::create || question.operation == AclOperation::remove;
+  if (question.type != AclResource::topic || !has_both) return std::nullopt;
+  question.type = AclResource::cluster;
+  question.name = std::string(acl::kClusterResource);
+  return question;
+}
+
 // Saved records need an ACL with their exact name, or else the same permission on each topic that they come from.
 AccessVerdict decide_with_originals(const AccessQuestion& question, const std::vector<Acl>& acls,
                                     const AuthorizerSettings& settings) {
@@ -195,17 +203,36 @@ AccessVerdict decide_access(const AccessQuestion& question, const std::vector<Ac
   return verdict;
 }
 
+AccessVerdict decide_with_cluster(const AccessQuestion& question, const std::vector<Acl>& acls,
+                                  const AuthorizerSettings& settings) {
+  AccessVerdict verdict = decide_access(question, acls, settings);
+  const std::optional<AccessQuestion> wider = about_cluster(question);
+  if (verdict.is_allowed || !wider) return verdict;
+  AccessVerdict of_cluster = decide_access(*wider, acls, settings);
+  if (!of_cluster.is_allowed) {
+    for (const std::string& what : of_cluster.unknown) note_unknown(verdict, what);
+    return verdict;
+  }
+  const std::string verb = question.operation == AclOperation::create ? "create" : "delete";
+  of_cluster.reason.insert(
+      0, "The permission on the cluster suffices to " + verb + " any topic, whatever that topic's ACLs say. ");
+  return of_cluster;
+}
+
 Result<AccessVerdict> check_access(Cluster& cluster, const AccessQuestion& question) {
+  std::vector<AclFilter> filters;
+  for (std::optional about = question; about; about = about_original(*about)) filters.push_back(filter_for(*about));
+  if (const auto wider = about_cluster(question)) filters.push_back(filter_for(*wider));
   std::set<Acl> all;
-  for (std::optional about = question; about; about = about_original(*about)) {
-    const auto acls = list_acls(cluster, filter_for(*about));
+  for (const AclFilter& filter : filters) {
+    const auto acls = list_acls(cluster, filter);
     if (!acls && acls.error().code != Errc::policy_violation) return acls.error();
     if (!acls) return AccessVerdict{true, "The cluster has no authorizer, so every client may do everything."};
     all.insert(acls->begin(), acls->end());
   }
   std::vector<Acl> sorted(all.begin(), all.end());
   sort_acls(sorted);
-  return decide_access(question, sorted, read_authorizer_settings(cluster));
+  return decide_with_cluster(question, sorted, read_authorizer_settings(cluster));
 }
 
 }  // namespace millrace::kafka_client

@@ -36,6 +36,9 @@ bool is_ip_address(const std::string& text);
 // `acls` has at least the resource's ACLs of all principals, and for saved records also those of their topics.
 AccessVerdict decide_access(const AccessQuestion& question, const std::vector<Acl>& acls,
                             const AuthorizerSettings& settings);
+// The same, but Create or Delete on the cluster also allows that for a topic. `acls` has those of the cluster, too.
+AccessVerdict decide_with_cluster(const AccessQuestion& question, const std::vector<Acl>& acls,
+                                  const AuthorizerSettings& settings);
 // Reads the ACLs, and the properties of one broker. Errors: those of list_acls(), but not for a missing authorizer.
 Result<AccessVerdict> check_access(Cluster& cluster, const AccessQuestion& question);
 

@@ -53,6 +53,24 @@ TEST_F(AccessCheck, ADenialForOneOfTheGroupsWinsAndUnknownGroupsAreNamed) {
   EXPECT_EQ(as_member(std::nullopt).unknown, Names{"groups"});
 }
 
+TEST_F(AccessCheck, APermissionOnTheClusterCreatesAndDeletesATopicDespiteADenial) {
+  const auto ask = [&](Op operation, const std::optional<Names>& groups) {
+    return decide_with_cluster({"User:anna", "", operation, AclResource::topic, "orders", groups}, acls_, settings_);
+  };
+  add(Op::all, AclPermission::deny);
+  Acl& of_cluster = add(Op::all);
+  of_cluster.type = AclResource::cluster;
+  of_cluster.name = "kafka-cluster";
+  of_cluster.principal = "Group:ops";
+  for (const Op operation : {Op::create, Op::remove}) {
+    EXPECT_TRUE(ask(operation, Names{"ops"}).is_allowed);
+    EXPECT_EQ(ask(operation, Names{"ops"}).acls, std::vector{of_cluster});
+    EXPECT_FALSE(ask(operation, Names{"dev"}).is_allowed);
+    EXPECT_EQ(ask(operation, std::nullopt).unknown, Names{"groups"});
+  }
+  EXPECT_FALSE(ask(Op::read, Names{"ops"}).is_allowed);
+}
+
 TEST_F(AccessCheck, SavedRecordsNeedTheirExactNameOrThePermissionOnEachOfTheirTopics) {
   const auto ask = [&](Op operation, const std::string& name) {
     return decide_access({"User:anna", "", operation, AclResource::topic, name}, acls_, settings_);
