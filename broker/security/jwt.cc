@@ -91,16 +91,28 @@ const Json* find_claim(const Json& object, std::string_view path) {
   return nullptr;
 }
 
+// Whether the claim, or one that contains it, is a distributed claim of OpenID Connect.
+bool is_distributed(const Json& claims, std::string_view path) {
+  const auto names = claims.find("_claim_names");
+  if (names == claims.end()) return false;
+  for (size_t dot = path.find('.'); dot != std::string_view::npos; dot = path.find('.', dot + 1)) {
+    if (names->contains(path.substr(0, dot))) return true;
+  }
+  return names->contains(path);
+}
+
+}  // namespace
+
 // A token whose groups are not all known is refused, because an ACL may deny one of the others.
 Result<UserGroups> groups_in(const Json& claims, const std::string& name) {
   if (name.empty()) return UserGroups();
   std::vector<std::string> groups;
   const Json* const claim = find_claim(claims, name);
-  if (claim == nullptr || claim->is_null()) {
-    // The first is a distributed claim of OpenID Connect. Microsoft Entra ID uses both if a user has many groups.
-    const auto distributed = claims.find("_claim_names");
-    if ((distributed != claims.end() && distributed->contains(name)) ||
-        (name == "groups" && claims.contains("hasgroups")))
+  if (claim == nullptr || claim->empty()) {  // Null is empty, too.
+    // Microsoft Entra ID uses both forms if a user has many groups.
+    const auto has_groups = claims.find("hasgroups");
+    const bool has_more = has_groups != claims.end() && *has_groups != false;
+    if (is_distributed(claims, name) || (name == "groups" && has_more))
       return bad_token("the token only refers to the claim " + name +
                        ", perhaps because the user is in too many groups");
   } else if (claim->size() > kGroupsOfTokenMax) {
@@ -115,8 +127,6 @@ Result<UserGroups> groups_in(const Json& claims, const std::string& name) {
   groups.erase(std::unique(groups.begin(), groups.end()), groups.end());
   return std::make_shared<const std::vector<std::string>>(std::move(groups));
 }
-
-}  // namespace
 
 Result<std::vector<SigningKey>> parse_key_set(std::string_view json) {
   const Json set = parsed(normalize_text(json));

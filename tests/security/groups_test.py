@@ -54,6 +54,7 @@ class Groups(SecureTest):
         self.assertEqual(write(self.login(resource_access={"shop": {}, "shop.kafka": {"roles": ["dev"]}}), "t"), 0)
         self.assertEqual(write(self.login(**{"resource_access.shop.kafka.roles": ["dev"]}), "t"), 0)
         self.assertEqual(write(self.login(resource_access=["dev"], roles=["dev"]), "t"), TOPIC_DENIED)
+        self.assertRaises(Refused, self.login, sub="paul", _claim_names={"resource_access": "src1"})
 
     def test_a_token_that_may_hide_a_group_does_not_log_in(self):
         self.open()
