@@ -21,8 +21,10 @@ class Chooser {
       if (!acl.allows) denials_.insert(normalized(acl));
     }
     for (const Acl& acl : here.own) {
-      if (acl.allows && acl.type == ResourceType::topic) own_permissions_.add(acl);
       own_.insert(normalized(acl));
+      if (!acl.allows || acl.type != ResourceType::topic) continue;
+      own_permissions_.add(acl);
+      if (!here.of_other_mirrors.contains(acl)) set_here_.insert(normalized(acl));
     }
     if (!here.trashed.empty()) granted_ = own_;
     for (const Acl& acl : here.copied) {
@@ -195,7 +197,7 @@ class Chooser {
       part.is_prefix = are_prefixes;
       part.name = *at;
       // It would outlive the permission that was set here, such as that of a KafkaUser.
-      if (pattern.allows && !here_.copied.contains(part) && is_among(part, own_)) continue;
+      if (pattern.allows && !here_.copied.contains(part) && is_among(part, set_here_)) continue;
       if (pattern.allows && has_other_teams_ && *at == metadata::kSchemasTopic && !here_.copied.contains(part)) {
         choice_.problem = "a permission of " + pattern.principal + " is left out for " + *at +
                           ", which will have the schemas of this cluster's own topics too";
@@ -356,6 +358,7 @@ class Chooser {
   Names unexposed_;
   std::set<Acl> own_;              // normalized
   std::set<Acl> granted_;          // those and this cluster's own ACLs, normalized
+  std::set<Acl> set_here_;         // the own permissions on topics that follow no other source, normalized
   std::vector<Acl> withheld_;      // new permissions that cover the trash
   Overlaps missing_denials_;       // that limit a permission, and have no room
   std::vector<Acl> wide_denials_;  // of topics

@@ -46,6 +46,8 @@ struct AccessHere {
   bool is_source_administrator = false;
   size_t capacity =
       metadata::kMirroredAccessMax;  // of an empty cluster's mirror, of which some kinds of ACLs get a share
+
+  std::set<metadata::Acl> of_other_mirrors{};  // the patterns that another source can still revoke
 };
 
 struct AclChoice {
