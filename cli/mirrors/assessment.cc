@@ -123,7 +123,14 @@ void assess_target(const SourceSurvey& source, const TargetSurvey& target, const
   name_topics(problems, source, "A tenant's mirror has already copied",
               ", which another mirror would skip. To check the tenant's mirror, give its name.",
               [&](const SurveyedTopic& one) { return is_of_tenant(one) && !is_copy(one); });
-  name_topics(result.warnings, source, "The target already has a copy of", ".", is_copy);
+  // The name alone does not tell which namespace's KafkaMirror is meant.
+  const auto is_guessed = [&](const SurveyedTopic& one) {
+    return is_of_tenant(one) && is_copy(one) && target.tenants_copies.at(one.name).mirror != name;
+  };
+  name_topics(result.warnings, source, "The target already has a copy of", ".",
+              [&](const SurveyedTopic& one) { return is_copy(one) && !is_guessed(one); });
+  name_topics(result.warnings, source, "A tenant's KafkaMirror " + name + " has already copied",
+              ", which a new mirror would skip even with the same name.", is_guessed);
   double needed = 0;
   for (const SurveyedTopic& topic : source.topics)
     needed += is_copy(topic) ? 0 : topic.bytes * result.replication_factor;

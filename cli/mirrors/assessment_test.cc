@@ -69,11 +69,15 @@ TEST_F(MirrorCheck, KnowsATenantsCopyAlthoughItHasAnotherId) {
   target_.topics.push_back({.name = "orders"});
   target_.topics.back().id = Uuid::from_random(3, 4);
   target_.tenants_copies["orders"] = {"shop_move", "old"};
-  for (const char* name : {"move", "shop_move"}) {
+  const auto warnings_for = [&](const std::string& name) {
     const MirrorAssessment result = assess_mirror(definition_, source_, target_, name);
     EXPECT_EQ(join(result.problems, ""), "");
-    EXPECT_EQ(join(result.warnings, ""), "The target already has a copy of topic orders.");
-  }
+    return join(result.warnings, "");
+  };
+  EXPECT_EQ(warnings_for("shop_move"), "The target already has a copy of topic orders.");
+  EXPECT_EQ(warnings_for("move"),
+            "A tenant's KafkaMirror move has already copied topic orders, which a new mirror would skip even with the "
+            "same name.");
   expect_problems({"A tenant's mirror has already copied topic orders"});
   target_.tenants_copies["orders"].source_cluster_id = "another";
   expect_problems({"its own topic orders"});
