@@ -38,7 +38,8 @@ def kafka_cluster(**more: Any) -> Json:
     teams = [PREFIX + team for team in TEAMS]
     return cluster(replicas=BROKERS_MIN, rack={"topologyKey": ZONE}, listeners=listeners, config=CONFIG, certificates=CERTIFICATES,
                    authorization={"enabled": True, "superUsers": ["admin"]}, topicNamespaces=teams, userNamespaces=teams,
-                   namespacePrefixes=[{"namespace": PREFIX + team, "prefixes": [f"{team}.", f"dlq.{team}."]} for team in TEAMS],
+                   namespacePrefixes=[{"namespace": PREFIX + team, "prefixes": [f"{team}.", f"dlq.{team}."], "maxAcls": 200}
+                                      for team in TEAMS],
                    template={"pod": {"spec": {"shareProcessNamespace": True, "initContainers": [TOOLS]}}}, **more)
 
 
