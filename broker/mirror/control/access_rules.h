@@ -44,10 +44,8 @@ struct AccessHere {
   std::set<metadata::Acl> own{};  // that were set here
   Names coming{};                 // other names whose denials guard records of the source; they get no permissions
   bool is_source_administrator = false;
-  size_t capacity =
-      metadata::kMirroredAccessMax;  // of an empty cluster's mirror, of which some kinds of ACLs get a share
-
-  std::set<metadata::Acl> of_other_mirrors{};  // the patterns that another source can still revoke
+  size_t capacity = metadata::kMirroredAccessMax;  // some kinds of ACLs get only a share of it
+  std::set<metadata::Acl> of_other_mirrors{};      // the patterns that another source can still revoke
 };
 
 struct AclChoice {

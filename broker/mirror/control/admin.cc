@@ -4,6 +4,7 @@
 #include <list>
 #include <utility>
 
+#include "broker/base/printable.h"
 #include "broker/metadata/config/schemas_config.h"
 #include "broker/metadata/image/features.h"
 #include "broker/metadata/image/level_in_use.h"
@@ -15,6 +16,15 @@ namespace {
 
 using protocol::MirrorAction;
 using std::chrono::seconds;
+
+// The protocol cuts a longer string off, so a list could have lost its last names.
+Status check_whole(const std::vector<Request::MirrorProperty>& properties) {
+  for (const Request::MirrorProperty& one : properties) {
+    if (one.value.size() >= size_t{INT16_MAX})
+      return Error{Errc::invalid_config, printable(one.name) + " must be shorter than 32,767 bytes"};
+  }
+  return ok();
+}
 
 ConfigValues values_of(const std::vector<Request::MirrorProperty>& properties) {
   ConfigValues values;
@@ -155,6 +165,8 @@ Task<Status> Admin::put(const Request& request, std::string listener, Response& 
   Mirror next = before.value_or(Mirror{.name = request.name, .listener = std::move(listener)});
   CO_TRY(check_owner(next, request));
   next.owner = request.owner;
+  CO_TRY(check_whole(request.properties));
+  CO_TRY(check_whole(request.settings));
   next.properties = values_of(request.properties);
   CO_TRY(protocol::check_no_login(next.properties));
   const ConfigValues settings = values_of(request.settings);

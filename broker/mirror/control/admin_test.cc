@@ -7,6 +7,7 @@
 
 #include <gtest/gtest.h>
 
+#include "broker/metadata/image/features.h"
 #include "broker/mirror/control/control_test_support.h"
 
 namespace millrace::mirror {
@@ -38,6 +39,18 @@ TEST_F(MirrorRequests, a_kafkamirror_resumes_only_a_mirror_that_it_still_owns) {
   EXPECT_EQ(resume("bank/old", "shop/old"), "conflict");
   EXPECT_EQ(resume("shop/old", "shop/old"), "resumed");
   EXPECT_EQ(resume("shop/old", ""), "resumed") << "the command names no owner";
+}
+
+TEST_F(MirrorRequests, a_value_that_the_protocol_may_have_cut_is_refused) {
+  record(metadata::FeatureRecord{std::string(metadata::kVersionFeature), metadata::kMirrorsLevel});
+  Admin admin(context_, settings_);
+  for (const bool is_setting : {false, true}) {
+    Request request;
+    request.action = static_cast<int8_t>(protocol::MirrorAction::put);
+    request.name = "m";
+    (is_setting ? request.settings : request.properties).push_back({"topics.names", std::string(INT16_MAX, 'x')});
+    EXPECT_EQ(run(admin.serve(request, "")).error().context, "topics.names must be shorter than 32,767 bytes");
+  }
 }
 
 }  // namespace
