@@ -99,12 +99,6 @@ AccessHere access_here(const Watch& watch, const Spec& spec, const metadata::Clu
   here.coming = names_to_guard(watch, spec, image, mirror, here);
   here.is_copied_by_source = watch.is_copied_by_source;
   here.is_source_administrator = watch.is_source_administrator || has_yielded(image, mirror.name);
-  for (const auto& [name, other] : mirrors_of(image).by_name) {
-    if (name == mirror.name || other->is_finished) continue;
-    for (const Acl& acl : other->acls) {
-      if (acl.allows && is_pattern(acl)) here.of_other_mirrors.insert(acl);
-    }
-  }
   size_t others = 0;
   if (image.acls) {
     for (const auto& each : image.acls->all) {

@@ -21,12 +21,10 @@ class Chooser {
       if (!acl.allows) denials_.insert(normalized(acl));
     }
     for (const Acl& acl : here.own) {
-      own_.insert(normalized(acl));
-      if (!acl.allows || acl.type != ResourceType::topic) continue;
-      own_permissions_.add(acl);
-      if (!here.of_other_mirrors.contains(acl)) set_here_.insert(normalized(acl));
+      if (!here.trashed.empty()) granted_.insert(normalized(acl));
+      if (acl.allows && acl.type == ResourceType::topic) own_permissions_.add(acl);
+      if (!acl.allows) own_denials_.insert(normalized(acl));
     }
-    if (!here.trashed.empty()) granted_ = own_;
     for (const Acl& acl : here.copied) {
       if (!whole_.contains(acl)) present_parts_ += metadata::acl_weight(acl);
     }
@@ -196,8 +194,6 @@ class Chooser {
       Acl part = pattern;
       part.is_prefix = are_prefixes;
       part.name = *at;
-      // It would outlive the permission that was set here, such as that of a KafkaUser.
-      if (pattern.allows && !here_.copied.contains(part) && is_among(part, set_here_)) continue;
       if (pattern.allows && has_other_teams_ && *at == metadata::kSchemasTopic && !here_.copied.contains(part)) {
         choice_.problem = "a permission of " + pattern.principal + " is left out for " + *at +
                           ", which will have the schemas of this cluster's own topics too";
@@ -297,7 +293,8 @@ class Chooser {
 
   // The mirror cannot remove a permission that was set here, as it does with those that it has copied.
   void note_exposed(const Acl& denial) {
-    if (!covers_one(denial, unexposed_) || is_among(normalized(denial), own_) || !own_permissions_.has(denial)) return;
+    if (!covers_one(denial, unexposed_) || is_among(normalized(denial), own_denials_) || !own_permissions_.has(denial))
+      return;
     for (auto at = unexposed_.lower_bound(stem_of(denial)); at != unexposed_.end() && covers(denial, *at);) {
       choice_.exposed.insert(*at);
       at = unexposed_.erase(at);
@@ -356,9 +353,8 @@ class Chooser {
   Overlaps own_permissions_;         // on topics
   Names all_copies_ = here_.copies;  // also the coming ones
   Names unexposed_;
-  std::set<Acl> own_;              // normalized
+  std::set<Acl> own_denials_;      // normalized
   std::set<Acl> granted_;          // those and this cluster's own ACLs, normalized
-  std::set<Acl> set_here_;         // the own permissions on topics that follow no other source, normalized
   std::vector<Acl> withheld_;      // new permissions that cover the trash
   Overlaps missing_denials_;       // that limit a permission, and have no room
   std::vector<Acl> wide_denials_;  // of topics

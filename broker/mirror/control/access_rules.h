@@ -45,7 +45,6 @@ struct AccessHere {
   Names coming{};                 // other names whose denials guard records of the source; they get no permissions
   bool is_source_administrator = false;
   size_t capacity = metadata::kMirroredAccessMax;  // some kinds of ACLs get only a share of it
-  std::set<metadata::Acl> of_other_mirrors{};      // the patterns that another source can still revoke
 };
 
 struct AclChoice {

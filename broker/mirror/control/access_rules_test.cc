@@ -84,19 +84,6 @@ TEST_F(AccessRules, a_pattern_that_covers_a_topic_of_this_cluster_is_narrowed_to
   EXPECT_EQ(choice.narrowed, here_.copies);
 }
 
-TEST_F(AccessRules, a_pattern_that_was_also_set_here_gets_no_parts_that_would_outlive_it) {
-  here_.own_topics = {"private"};
-  here_.own = {allow("ann", "*"), allow("bob", "sh>")};
-  EXPECT_THAT(choose({{allow("ann", "*"), allow("bob", "*")}}).created, UnorderedElementsAre(allow("bob", "orders")));
-}
-
-TEST_F(AccessRules, a_pattern_that_another_source_can_revoke_gets_its_parts) {
-  here_.own_topics = {"private"};
-  here_.own = here_.of_other_mirrors = {allow("ann", "*")};
-  EXPECT_THAT(choose({{allow("ann", "*")}}).created,
-              UnorderedElementsAre(allow("ann", "orders"), allow("ann", "shop")));
-}
-
 TEST_F(AccessRules, a_denial_of_a_topic_of_this_cluster_does_not_come_with_a_narrowed_pattern) {
   here_.own_topics = {"private"};
   EXPECT_THAT(choose({{allow("ann", "*"), deny("ann", "private")}}).created,
