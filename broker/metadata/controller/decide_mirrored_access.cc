@@ -64,31 +64,37 @@ Status add_change(Records& records, const ControllerState& state, const FollowAc
   const auto exists = [&](const Acl& acl) { return image.acls && image.acls->all.find(acl) != nullptr; };
   std::set<Acl> at_source(command.created.begin(), command.created.end());
   at_source.insert(command.kept.begin(), command.kept.end());
+  // What a primary and its standby both have follows the primary, also after they have switched.
+  const bool adopts = (command.is_paired && command.is_from_administrator) || following.was_primary;
   // A denial that several sources have stays until the last of them has lifted it. A primary's mirror of its standby
   // only sees this cluster's own denials again.
-  std::vector<const Mirror*> others;
+  std::vector<const Mirror*> all_others, others;
   for (const auto& [name, other] : mirrors_of(image).by_name) {
-    if (name != mirror->name && !other->acls.empty() && has_topics(image, *other)) others.push_back(other.get());
+    if (name == mirror->name || other->acls.empty()) continue;
+    all_others.push_back(other.get());
+    if (has_topics(image, *other)) others.push_back(other.get());
   }
   const auto is_shared = [&](const Acl& acl) { return !acl.allows && is_listed_by(others, acl); };
+  // A denial that was set here can have come to this list from that of a standby, which has since become the primary.
+  const auto is_held = [&](const Acl& acl) { return !acl.allows && is_listed_by(adopts ? others : all_others, acl); };
   std::vector<const Mirror*> copying = others;
   std::erase_if(copying, [&](const Mirror* other) { return !following_of(image, *other).has_copies; });
   std::set<Acl> listed, removed;
   for (const Acl& acl : mirror->acls) {
     if (at_source.contains(acl) || (exists(acl) && !following.has_copies)) {
       listed.insert(acl);
-    } else if (exists(acl) && !is_shared(acl)) {
+    } else if (exists(acl) && !is_held(acl)) {
       removed.insert(acl);
     }
   }
   for (const Acl& acl : command.revoked) {
     if (following.has_copies && following.was_primary && exists(acl) && !at_source.contains(acl)) removed.insert(acl);
   }
-  // What a primary and its standby both have follows the primary, also after they have switched.
-  const bool adopts = (command.is_paired && command.is_from_administrator) || following.was_primary;
   size_t bytes = 0;
   for (const Acl& acl : listed) bytes += text_bytes(acl);
   const auto adopt = [&](const Acl& acl) {
+    // A primary's mirror would hold the denials that a move has brought.
+    if (!following.has_copies && !acl.allows && is_listed_by(copying, acl)) return;
     const bool fits = listed.size() < kMirroredAccessMax && bytes + text_bytes(acl) <= kMirroredAclBytesMax;
     if (exists(acl) && fits && listed.insert(acl).second) bytes += text_bytes(acl);
   };

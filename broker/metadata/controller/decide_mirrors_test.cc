@@ -184,6 +184,37 @@ TEST_F(MirrorDecisions, a_denial_is_not_held_by_a_standby_or_by_a_source_that_co
   EXPECT_TRUE(find_mirror(cluster_.image(), "n")->acls.empty());
 }
 
+TEST_F(MirrorDecisions, a_switch_does_not_let_the_source_of_a_move_lift_a_denial_that_was_set_here) {
+  const Acl denial{.name = "t", .principal = "Group:temps", .host = "*", .allows = false};
+  const Uuid id = Uuid::from_random(5, 6);
+  cluster_.state.apply(cluster_.image().applied.next(), AclRecord{denial, true});
+  EXPECT_EQ(change(SetMirror{"n", std::nullopt, Mirror{.name = "n"}}), "ok");
+  EXPECT_EQ(change(FollowTopic{"n", "u", id, Uuid(), {LeaderEpoch{0}}, ConfigValues(), 3}), "ok");
+  EXPECT_EQ(change(FollowAcls{.mirror = "n", .created = {denial}, .is_paired = true, .is_from_administrator = true}),
+            "ok");
+  EXPECT_EQ(change(FollowAcls{"m", {denial}}), "ok");
+  MirroredTopic promoted = *find_mirrored(cluster_.image(), id);
+  promoted.stage = Stage::promoted;
+  promoted.is_followed = true;
+  EXPECT_EQ(change(StepTopics{{{*find_mirrored(cluster_.image(), id), promoted}}}), "ok");
+  EXPECT_EQ(change(FollowAcls{"m", {}}), "ok");
+  EXPECT_TRUE(cluster_.image().acls && cluster_.image().acls->all.find(denial) != nullptr);
+}
+
+TEST_F(MirrorDecisions, a_new_primary_lifts_a_denial_that_the_mirror_of_a_second_standby_lists) {
+  const Acl denial{.name = "t", .principal = "Group:temps", .host = "*", .allows = false};
+  cluster_.state.apply(cluster_.image().applied.next(), AclRecord{denial, true});
+  EXPECT_EQ(change(SetMirror{"n", std::nullopt, Mirror{.name = "n"}}), "ok");
+  FollowAcls command{.mirror = "n", .created = {denial}, .is_paired = true, .is_from_administrator = true};
+  EXPECT_EQ(change(command), "ok");
+  command.mirror = "m";
+  EXPECT_EQ(change(command), "ok");
+  command.created.clear();
+  EXPECT_EQ(change(command), "ok");
+  EXPECT_TRUE(!cluster_.image().acls || cluster_.image().acls->all.find(denial) == nullptr);
+  EXPECT_TRUE(find_mirror(cluster_.image(), "n")->acls.empty());
+}
+
 TEST_F(MirrorDecisions, only_an_administrator_can_remove_the_acls_that_were_set_here) {
   const Acl denial{.name = "own", .principal = "User:eve", .host = "*", .allows = false};
   cluster_.state.apply(cluster_.image().applied.next(), AclRecord{denial, true});
