@@ -14,6 +14,7 @@ ZONE = "topology.kubernetes.io/zone"
 TEAMS = ("shop", "bulk", "guest")
 BROKERS_MIN, BROKERS_MAX = 3, 6
 MIRROR = "standby"
+ACLS_OF_TEAM_MAX = 200
 AUTOSCALING = {"mode": "Auto", "minReplicas": BROKERS_MIN, "maxReplicas": BROKERS_MAX, "networkCapacity": "800k", "upAfterSeconds": 20, "downAfterSeconds": 20}
 CONFIG = {"auto.create.topics.enable": False, "offsets.topic.num.partitions": 3, "transaction.state.log.num.partitions": 3,
           "offsets.topic.segment.bytes": 1 << 20, "transaction.state.log.segment.bytes": 1 << 20,
@@ -31,6 +32,10 @@ TOOLS = {"name": "tools", "image": SHELL_IMAGE, "restartPolicy": "Always", "comm
          "securityContext": {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}}}
 
 
+def prefixes(**more: Any) -> list[Json]:
+    return [{"namespace": PREFIX + team, "prefixes": [f"{team}.", f"dlq.{team}."], **more} for team in TEAMS]
+
+
 def kafka_cluster(**more: Any) -> Json:
     """Site.signal() needs the shared process namespace."""
     listeners = [{"name": name, "port": port, "type": kind, "tls": True, "authentication": SCRAM}
@@ -38,8 +43,7 @@ def kafka_cluster(**more: Any) -> Json:
     teams = [PREFIX + team for team in TEAMS]
     return cluster(replicas=BROKERS_MIN, rack={"topologyKey": ZONE}, listeners=listeners, config=CONFIG, certificates=CERTIFICATES,
                    authorization={"enabled": True, "superUsers": ["admin"]}, topicNamespaces=teams, userNamespaces=teams,
-                   namespacePrefixes=[{"namespace": PREFIX + team, "prefixes": [f"{team}.", f"dlq.{team}."], "maxAcls": 200}
-                                      for team in TEAMS],
+                   namespacePrefixes=prefixes(maxAcls=ACLS_OF_TEAM_MAX),
                    template={"pod": {"spec": {"shareProcessNamespace": True, "initContainers": [TOOLS]}}}, **more)
 
 

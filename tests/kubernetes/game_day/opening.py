@@ -84,7 +84,7 @@ def upgrade(day: Day) -> None:
     [feature] = [one for one in east.millrace("cluster", "features") if one["name"] == "millrace.version"]
     assert feature["level"] < feature["max"], feature
     east.millrace("cluster", "set-feature", "millrace.version", feature["max"])
-    east.change(**NEWER_FIELDS)
+    east.change(**NEWER_FIELDS, namespacePrefixes=manifests.prefixes(maxAcls=manifests.ACLS_OF_TEAM_MAX))
     east.await_whole()
 
 
@@ -124,7 +124,7 @@ def open_day(day: Day, is_old: bool) -> None:
         cluster["spec"]["image"] = old_release.IMAGE
     else:
         del cluster["spec"]["rollout"]
-        cluster["spec"]["certificates"] = manifests.OVERLAP
+        cluster["spec"].update(certificates=manifests.OVERLAP, namespacePrefixes=manifests.prefixes())
     with day.episode("start the primary", ".*"):
         create(day, day.east, cluster)
         day.east.millrace("config", "set", "--all-brokers", f"millrace.backup.retention.ms={BACKUP_RETENTION_MS}")
