@@ -87,6 +87,9 @@ class Chooser {
     if (invalid_denials_.has(acl)) {
       choice_.problem =
           "permissions of " + acl.principal + " are left out, because a denial that limits them is not valid here";
+      // What was deleted here must stay listed, or it would return once that denial is gone.
+      if (here_.deleted.contains(acl)) choose(acl, false);
+      if (is_pattern(acl) && deleted_parts_.contains(without_name(acl))) unfinished_.insert(normalized(acl));
       return;
     }
     const bool is_too_wide = may_cover_own(acl) || covers_trash(acl);

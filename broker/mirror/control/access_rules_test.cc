@@ -355,6 +355,15 @@ TEST_F(AccessRules, an_invalid_denial_removes_only_the_permissions_that_it_limit
   EXPECT_THAT(choice.problem, HasSubstr("User:ann"));
 }
 
+TEST_F(AccessRules, a_permission_that_was_deleted_here_stays_listed_while_an_invalid_denial_limits_it) {
+  for (const Acl& deleted : {allow("ann", "*"), allow("ann", "shop")}) {
+    here_.copied = here_.deleted = {deleted};
+    const AclChoice choice = choose({{allow("ann", "*")}, {deny("ann", "shop")}});
+    EXPECT_THAT(choice.created, IsEmpty());
+    EXPECT_THAT(choice.kept, UnorderedElementsAre(deleted));
+  }
+}
+
 TEST_F(AccessRules, at_the_limit_a_permission_yields_only_to_a_denial_that_limits_it) {
   here_.room = 2;
   here_.copied = {allow("bob", "orders")};
