@@ -66,24 +66,20 @@ Status add_change(Records& records, const ControllerState& state, const FollowAc
   at_source.insert(command.kept.begin(), command.kept.end());
   // What a primary and its standby both have follows the primary, also after they have switched.
   const bool adopts = (command.is_paired && command.is_from_administrator) || following.was_primary;
-  // A denial that several sources have stays until the last of them has lifted it. A primary's mirror of its standby
-  // only sees this cluster's own denials again.
-  std::vector<const Mirror*> all_others, others;
+  // A denial that several sources have stays until the last of them has lifted it, and a permission that was deleted
+  // here stays deleted for all of them. A primary is not overruled by the mirrors of other standbys.
+  std::vector<const Mirror*> others, copying;
   for (const auto& [name, other] : mirrors_of(image).by_name) {
     if (name == mirror->name || other->acls.empty()) continue;
-    all_others.push_back(other.get());
-    if (has_topics(image, *other)) others.push_back(other.get());
+    if (!adopts || has_topics(image, *other)) others.push_back(other.get());
+    if (following_of(image, *other).has_copies) copying.push_back(other.get());
   }
   const auto is_shared = [&](const Acl& acl) { return !acl.allows && is_listed_by(others, acl); };
-  // A denial that was set here can have come to this list from that of a standby, which has since become the primary.
-  const auto is_held = [&](const Acl& acl) { return !acl.allows && is_listed_by(adopts ? others : all_others, acl); };
-  std::vector<const Mirror*> copying = others;
-  std::erase_if(copying, [&](const Mirror* other) { return !following_of(image, *other).has_copies; });
   std::set<Acl> listed, removed;
   for (const Acl& acl : mirror->acls) {
     if (at_source.contains(acl) || (exists(acl) && !following.has_copies)) {
       listed.insert(acl);
-    } else if (exists(acl) && !is_held(acl)) {
+    } else if (exists(acl) && !is_shared(acl)) {
       removed.insert(acl);
     }
   }
@@ -119,8 +115,8 @@ Status add_change(Records& records, const ControllerState& state, const FollowAc
     if (!listed.insert(acl).second && (acl.allows || !following.was_primary)) continue;
     // The mirror has left room for these, so another command has come between.
     if (count >= kAclsMax || listed.size() > kMirroredAccessMax) return Errc::conflict;
-    // Another mirror has copied it, and it was deleted here.
-    if (acl.allows && is_listed_by(copying, acl)) continue;
+    // Another mirror has copied it, and it was deleted here. A move that has ended does not overrule a primary.
+    if (acl.allows && is_listed_by(adopts ? copying : others, acl)) continue;
     // Because it is listed, it counts as deleted with the pattern.
     if (may_be_narrowed(image, command, following, acl) && is_implied_by_own_pattern(image, *mirror, acl)) continue;
     ++count;

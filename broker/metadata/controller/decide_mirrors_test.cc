@@ -146,6 +146,19 @@ TEST_F(MirrorDecisions, a_copied_permission_that_was_revoked_here_does_not_retur
   }
 }
 
+TEST_F(MirrorDecisions, a_permission_of_a_promoted_mirror_that_was_revoked_here_does_not_return_with_another) {
+  const Acl acl{.is_prefix = true, .name = "u", .principal = "Group:audit", .host = "*"};
+  EXPECT_EQ(change(SetMirror{"n", std::nullopt, Mirror{.name = "n"}}), "ok");
+  EXPECT_EQ(change(FollowTopic{"n", "u", Uuid::from_random(5, 6), Uuid(), {LeaderEpoch{0}}, ConfigValues(), 3}), "ok");
+  for (const char* const mirror : {"m", "n"}) EXPECT_EQ(change(FollowAcls{mirror, {acl}}), "ok");
+  EXPECT_EQ(step(Stage::promoted), "ok");
+  cluster_.state.apply(cluster_.image().applied.next(), AclRecord{acl, false});
+  EXPECT_EQ(change(FollowAcls{"n", {acl}}), "ok");
+  EXPECT_EQ(change(SetMirror{"m", *find_mirror(cluster_.image(), "m"), std::nullopt}), "ok");
+  EXPECT_EQ(change(FollowAcls{"n", {acl}}), "ok");
+  EXPECT_TRUE(!cluster_.image().acls || cluster_.image().acls->all.find(acl) == nullptr);
+}
+
 TEST_F(MirrorDecisions, a_denial_that_two_sources_have_stays_for_the_topics_of_the_other_mirror) {
   for (const bool is_deleted : {true, false}) {
     const Acl denial{.name = "*", .principal = is_deleted ? "Group:a" : "Group:b", .host = "*", .allows = false};
@@ -164,6 +177,16 @@ TEST_F(MirrorDecisions, a_denial_that_two_sources_have_stays_for_the_topics_of_t
     EXPECT_EQ(change(FollowAcls{"m", {}}), "ok");
     EXPECT_NE(cluster_.image().acls->all.find(denial), nullptr) << is_deleted;
   }
+}
+
+TEST_F(MirrorDecisions, a_denial_is_shared_with_a_mirror_that_has_no_topic_yet) {
+  const Acl denial{.is_prefix = true, .name = "t", .principal = "Group:temps", .host = "*", .allows = false};
+  EXPECT_EQ(change(SetMirror{"n", std::nullopt, Mirror{.name = "n"}}), "ok");
+  EXPECT_EQ(change(FollowAcls{.mirror = "n", .created = {denial}, .expects_copies = true}), "ok");
+  EXPECT_EQ(change(FollowAcls{"m", {denial}}), "ok");
+  EXPECT_EQ(step(Stage::promoted), "ok");
+  EXPECT_EQ(change(FollowAcls{.mirror = "n", .created = {}, .expects_copies = true}), "ok");
+  EXPECT_TRUE(cluster_.image().acls && cluster_.image().acls->all.find(denial) != nullptr);
 }
 
 TEST_F(MirrorDecisions, a_denial_is_not_held_by_a_standby_or_by_a_source_that_could_not_create_it) {
