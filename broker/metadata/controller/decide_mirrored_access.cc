@@ -28,10 +28,12 @@ Following following_of(const ClusterImage& image, const Mirror& mirror) {
   return following;
 }
 
+// This holds for a move, also after its promotion, and for a standby. It does not hold for the mirror of a primary.
 bool has_topics(const ClusterImage& image, const Mirror& mirror) {
   const auto& topics = mirrors_of(image).topics;
-  return std::any_of(topics.begin(), topics.end(),
-                     [&](const auto& each) { return each.second->mirror == mirror.name && !each.second->is_followed; });
+  return std::any_of(topics.begin(), topics.end(), [&](const auto& each) {
+    return each.second->mirror == mirror.name && !each.second->is_followed && image.find_topic(each.first) != nullptr;
+  });
 }
 
 // Whether the source may have made the ACL of a pattern of this cluster. It does so only for its copies of topics.
@@ -68,13 +70,16 @@ Status add_change(Records& records, const ControllerState& state, const FollowAc
   const bool adopts = (command.is_paired && command.is_from_administrator) || following.was_primary;
   // A denial that several sources have stays until the last of them has lifted it, and a permission that was deleted
   // here stays deleted for all of them. A primary is not overruled by the mirrors of other standbys.
-  std::vector<const Mirror*> others, copying;
+  std::vector<const Mirror*> others, with_topics, copying;
   for (const auto& [name, other] : mirrors_of(image).by_name) {
     if (name == mirror->name || other->acls.empty()) continue;
-    if (!adopts || has_topics(image, *other)) others.push_back(other.get());
+    others.push_back(other.get());
+    if (has_topics(image, *other)) with_topics.push_back(other.get());
     if (following_of(image, *other).has_copies) copying.push_back(other.get());
   }
-  const auto is_shared = [&](const Acl& acl) { return !acl.allows && is_listed_by(others, acl); };
+  const auto is_shared = [&](const Acl& acl) {
+    return !acl.allows && is_listed_by(adopts ? with_topics : others, acl);
+  };
   std::set<Acl> listed, removed;
   for (const Acl& acl : mirror->acls) {
     if (at_source.contains(acl) || (exists(acl) && !following.has_copies)) {
@@ -116,7 +121,8 @@ Status add_change(Records& records, const ControllerState& state, const FollowAc
     // The mirror has left room for these, so another command has come between.
     if (count >= kAclsMax || listed.size() > kMirroredAccessMax) return Errc::conflict;
     // Another mirror has copied it, and it was deleted here. A move that has ended does not overrule a primary.
-    if (acl.allows && is_listed_by(adopts ? copying : others, acl)) continue;
+    // A primary's list does not count, because it also has what the source of a move has revoked.
+    if (acl.allows && is_listed_by(adopts ? copying : with_topics, acl)) continue;
     // Because it is listed, it counts as deleted with the pattern.
     if (may_be_narrowed(image, command, following, acl) && is_implied_by_own_pattern(image, *mirror, acl)) continue;
     ++count;

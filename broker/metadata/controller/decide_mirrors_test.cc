@@ -159,6 +159,22 @@ TEST_F(MirrorDecisions, a_permission_of_a_promoted_mirror_that_was_revoked_here_
   EXPECT_TRUE(!cluster_.image().acls || cluster_.image().acls->all.find(acl) == nullptr);
 }
 
+TEST_F(MirrorDecisions, a_permission_that_a_source_has_revoked_in_a_primary_can_be_copied_again) {
+  const Acl acl{.is_prefix = true, .name = "u", .principal = "Group:audit", .host = "*"};
+  EXPECT_EQ(change(SetMirror{"idle", std::nullopt, Mirror{.name = "idle"}}), "ok");
+  EXPECT_EQ(change(SetMirror{"n", std::nullopt, Mirror{.name = "n"}}), "ok");
+  EXPECT_EQ(change(FollowTopic{"n", "u", Uuid::from_random(5, 6), Uuid(), {LeaderEpoch{0}}, ConfigValues(), 3}), "ok");
+  for (const char* const mirror : {"m", "n"}) EXPECT_EQ(change(FollowAcls{mirror, {acl}}), "ok");
+  EXPECT_EQ(change(FollowAcls{.mirror = "idle", .created = {acl}, .is_paired = true, .is_from_administrator = true}),
+            "ok");
+  for (const char* const revoking : {"m", "n"}) {
+    EXPECT_EQ(change(FollowAcls{revoking, {}}), "ok");
+    EXPECT_EQ(revoked_acls(cluster_.image(), *find_mirror(cluster_.image(), "idle")), std::vector{acl});
+    EXPECT_EQ(change(FollowAcls{"n", {acl}}), "ok");
+    EXPECT_TRUE(cluster_.image().acls && cluster_.image().acls->all.find(acl) != nullptr) << revoking;
+  }
+}
+
 TEST_F(MirrorDecisions, a_denial_that_two_sources_have_stays_for_the_topics_of_the_other_mirror) {
   for (const bool is_deleted : {true, false}) {
     const Acl denial{.name = "*", .principal = is_deleted ? "Group:a" : "Group:b", .host = "*", .allows = false};
