@@ -181,7 +181,7 @@ Status add_change(Records& records, const ControllerState& state, const FollowQu
 void release_mirrored_quotas(Records& records, const ClusterImage& image, const std::set<QuotaEntity>& changed) {
   for (const auto& [name, mirror] : mirrors_of(image).by_name) {
     const auto is_changed = [&](const QuotaEntity& entity) { return changed.contains(entity); };
-    if (std::ranges::none_of(mirror->quotas, is_changed) || !following_of(image, *mirror).has_copies) continue;
+    if (std::ranges::none_of(mirror->quotas, is_changed) || !has_topics(image, *mirror)) continue;
     Mirror next = *mirror;
     std::erase_if(next.quotas, is_changed);
     add_mirror(records, *mirror, std::move(next));

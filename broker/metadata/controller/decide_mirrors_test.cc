@@ -343,6 +343,19 @@ TEST_F(MirrorDecisions, a_quota_that_was_set_here_no_longer_follows_the_source) 
   EXPECT_EQ(follow_quota(9), 1);
 }
 
+TEST_F(MirrorDecisions, a_quota_that_was_set_after_a_promotion_stays_when_the_mirror_gets_a_new_topic) {
+  const QuotaEntity ann{.user = "ann"};
+  const FollowQuotas command{"m", {{ann, {{QuotaKey::producer_byte_rate, 9.0}}}}};
+  EXPECT_EQ(change(command), "ok");
+  EXPECT_EQ(step(Stage::promoted), "ok");
+  EXPECT_TRUE(cluster_(AlterClientQuotas{{{{{"user", "ann"}}, {{"producer_byte_rate", 1.0}}}}}).entities[0]);
+  EXPECT_EQ(change(FollowTopic{"m", "u", Uuid::from_random(5, 6), Uuid(), {LeaderEpoch{0}}, ConfigValues(), 3}), "ok");
+  EXPECT_EQ(change(command), "ok");
+  EXPECT_EQ(change(FollowQuotas{"m", {}}), "ok");
+  ASSERT_NE(cluster_.image().quotas, nullptr);
+  EXPECT_EQ(cluster_.image().quotas->entities.find(ann)->at(QuotaKey::producer_byte_rate), 1);
+}
+
 TEST_F(MirrorDecisions, the_quota_of_a_kafka_user_no_longer_follows_the_source) {
   const QuotaEntity ann{.user = "ann"};
   const FollowQuotas follow{"m", {{ann, {{QuotaKey::producer_byte_rate, 9.0}}}}};
