@@ -16,6 +16,7 @@ struct LoggedStore {
   std::vector<NewRecord> log;
   int turns = 0;  // of the last request
   int64_t steps = 0;
+  bool was_of_other_context = false;
 
   void append(const NewRecord& record) {
     log.push_back(record);
@@ -34,6 +35,7 @@ struct LoggedStore {
       progress = std::move(call.progress);
       if (call.is_paused) continue;
       steps = Progress().steps_left - progress.steps_left;
+      was_of_other_context = call.is_of_other_context;
       if (response.status != 200) return response;
       for (const NewRecord& record : call.records) append(record);
       return response;

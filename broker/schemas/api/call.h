@@ -47,6 +47,7 @@ struct Call {
   std::string changed{};                // a subject, or "" for the cluster
   std::string summary{};                // of the records, for the audit log
   bool is_guess = false;                // The response might differ if the store had more schemas.
+  bool is_of_other_context = false;     // A newer schema of the default context would take precedence.
   Code code = Code::bad_request;        // of the latest fail()
   bool is_paused = false;               // The response and the records mean nothing.
   int64_t setup_steps = 0;              // before the first call of pauses(), which each turn repeats

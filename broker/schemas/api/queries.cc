@@ -111,7 +111,9 @@ const Entry* entry_with_id(Call& call) {
       if (one->is_used_by(subject)) return one;
     }
     for (const Entry* one : entries) {
-      if (context.empty() && one->is_used_by(qualified(one->context, subject))) return one;
+      if (!context.empty() || !one->is_used_by(qualified(one->context, subject))) continue;
+      call.is_of_other_context = true;
+      return one;
     }
     call.is_guess = context.empty();
   }
@@ -123,13 +125,18 @@ const Entry* entry_with_id(Call& call) {
 
 Result<const Entry*> requested_entry(Call& call) {
   Entries entries;
-  if (const std::optional<Uuid> guid = parse_guid(call.route.guid)) {
+  const std::optional<Uuid> guid = parse_guid(call.route.guid);
+  if (guid) {
     entries = call.store.with_guid(*guid);
+    // The source of an import chooses the GUIDs in its context, and can predict those of other schemas.
+    std::stable_partition(entries.begin(), entries.end(), [](const Entry* one) { return one->context.empty(); });
   } else if (const Entry* const entry = entry_with_id(call)) {
     entries.push_back(entry);
   }
   for (const Entry* one : entries) {
-    if (call.may_read(*one)) return one;
+    if (!call.may_read(*one)) continue;
+    if (guid && !one->context.empty()) call.is_of_other_context = true;
+    return one;
   }
   if (call.parsed == nullptr) return Errc::would_block;
   const std::string name = call.route.id + call.route.guid;

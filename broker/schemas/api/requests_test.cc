@@ -56,6 +56,24 @@ TEST_F(Requests, a_subject_of_another_context_answers_for_a_missing_one) {
   EXPECT_THAT(post("/subjects/trips", avro("'int'")), HasSubstr("40403"));
 }
 
+TEST_F(Requests, an_imported_schema_does_not_hide_a_later_one_of_the_default_context) {
+  const Definition own = avro(record("Own", ""));
+  const Entry imported{.definition = avro(record("Imported", "")), .id = 1, .guid = guid_of(own)};
+  append(version_record(":.old:pay-value", 1, imported, false));
+  const std::vector<std::string> paths{"/schemas/ids/1", "/schemas/guids/" + guid_text(imported.guid)};
+  for (const std::string& path : paths) {
+    EXPECT_THAT(get(path, "subject=pay-value"), HasSubstr("Imported"));
+    EXPECT_TRUE(was_of_other_context) << path;
+  }
+  ASSERT_EQ(id_in(offer("pay-value", own)), 1);
+  for (const std::string& path : paths) {
+    EXPECT_THAT(get(path, "subject=pay-value"), HasSubstr("Own"));
+    EXPECT_FALSE(was_of_other_context) << path;
+  }
+  EXPECT_THAT(get("/contexts/.old/schemas/ids/1", "subject=pay-value"), HasSubstr("Imported"));
+  EXPECT_FALSE(was_of_other_context);
+}
+
 TEST_F(Requests, the_nearest_reference_counts_in_any_order) {
   given("money", proto("message Money { int64 cents = 1; }"));
   given("money", proto("message Money { int64 cents = 1; } message Rate {}"));

@@ -126,8 +126,8 @@ struct Registry::State {
     Call call{route, access, service.copy.store()};
     if (image != nullptr) call.cluster_id = image->cluster_id;
     Result<std::string> result = route.handler(call);
-    if (route.freshness == Freshness::by_id && (!result || call.is_guess || !service.copy.is_loaded()))
-      return std::nullopt;
+    const bool is_final = result && !call.is_guess && !call.is_of_other_context && service.copy.is_loaded();
+    if (route.freshness == Freshness::by_id && !is_final) return std::nullopt;
     return call.response_for(std::move(result));
   }
 

@@ -157,6 +157,7 @@ Task<Service::Answer> Service::answer(const RestRequest& request, const Route& r
     Answer found{.writes = result ? !call.records.empty() : result.error().code == Errc::would_block,
                  .is_guess = call.is_guess,
                  .lacks_version = !result && (call.code == Code::no_subject || call.code == Code::no_version)};
+    found.is_of_other_context = call.is_of_other_context;
     found.response = call.response_for(std::move(result));
     co_return found;
   }
@@ -169,7 +170,8 @@ Task<RestResponse> Service::serve(RestRequest request, server::RequestContext cl
   if (route.may_be_stale()) {
     if (route.freshness == Freshness::by_id && copy.is_loaded()) {
       known = co_await answer(request, route, client);
-      if (known.response.status == 200 && !known.is_guess) co_return std::move(known.response);
+      if (known.response.status == 200 && !known.is_guess && !known.is_of_other_context)
+        co_return std::move(known.response);
     }
     Step confirmation = Step::confirm;
     const Status tried = co_await copy.catch_up(context_.now() + kShortPatience);

@@ -33,7 +33,7 @@ class Service {
   // The result of a request against the local copy.
   struct Answer {
     RestResponse response;
-    bool writes = false, is_guess = false, lacks_version = false;
+    bool writes = false, is_guess = false, lacks_version = false, is_of_other_context = false;
   };
   using StepDone = std::function<void(Result<Bytes>)>;
 
