@@ -97,10 +97,48 @@ class SchemaLoader {
   size_t bytes_ = 0;
 };
 
+// The topic in TOPIC-key, TOPIC-value or TOPIC-RECORD, after any context; "" for other names.
+std::string_view topic_before_dash(std::string_view subject) {
+  const std::string_view name = schema_client::parts_of(subject).name;
+  const size_t dash = name.rfind('-');
+  return name.substr(0, dash == std::string_view::npos ? 0 : dash);
+}
+
+// Whether a subject of the same topic has the schema. Errors are those of schema_client::Client.
+Result<bool> is_registered_for(const schema_client::Client& client, const SchemaId& id, const std::string& subject) {
+  constexpr size_t kContextsMax = 10;
+  const std::string_view topic = topic_before_dash(subject);
+  if (topic.empty()) return false;
+  std::vector<std::string> numbers;
+  if (id.guid.empty()) {
+    numbers.push_back(id.to_string());
+  } else {
+    TRY_ASSIGN(const nlohmann::json listed, client.get("/schemas/guids/" + id.guid + "/ids"));
+    for (const nlohmann::json& one : listed) {
+      const auto number = one.find("id");
+      if (number != one.end() && number->is_number_unsigned() && numbers.size() < kContextsMax)
+        numbers.push_back(number->dump());
+    }
+  }
+  for (const std::string& number : numbers) {
+    const std::string target = "/schemas/ids/" + number + "/versions?deleted=true";
+    Result<nlohmann::json> uses = client.get(target + "&subject=" + percent_encoded(subject));
+    if (!uses && uses.error().code == Errc::not_found) uses = client.get(target);
+    if (!uses && uses.error().code == Errc::not_found) continue;
+    if (!uses) return uses.error();
+    for (const nlohmann::json& one : *uses) {
+      const auto name = one.find("subject");
+      if (name != one.end() && name->is_string() && topic_before_dash(name->get_ref<const std::string&>()) == topic)
+        return true;
+    }
+  }
+  return false;
+}
+
 class CachingRegistry final : public Registry {
  public:
-  CachingRegistry(schema_client::Client client, const Clock& clock, bool is_built_in)
-      : clock_(clock), is_built_in_(is_built_in), client_(std::move(client)) {}
+  CachingRegistry(schema_client::Client client, const Clock& clock, bool is_built_in, bool is_confined)
+      : clock_(clock), is_built_in_(is_built_in), is_confined_(is_confined), client_(std::move(client)) {}
 
   FoundSchema find(const SchemaId& id, const std::string& subject) override {
     const std::string key = id.to_string() + " " + subject;
@@ -115,7 +153,8 @@ class CachingRegistry final : public Registry {
       return Error{Errc::overloaded, "The schema registry was not asked, because too many schema IDs were unknown."};
     }
     SchemaLoader loader(client_, clock_);
-    FoundSchema found = loader.load(id, subject);
+    const Status allowed = check_allowed(id, subject);
+    FoundSchema found = allowed ? loader.load(id, subject) : FoundSchema(allowed.error());
     if (!found) {
       found = failure("Schema " + id.to_string(), found.error());
       if (!check_up() || found.error().code == Errc::shutting_down) return found;
@@ -142,6 +181,14 @@ class CachingRegistry final : public Registry {
   }
 
  private:
+  Status check_allowed(const SchemaId& id, const std::string& subject) const REQUIRES(loading_) {
+    if (!is_confined_) return ok();
+    TRY_ASSIGN(const bool is_registered, is_registered_for(client_, id, subject));
+    if (is_registered) return ok();
+    return Error{Errc::permission_denied,
+                 "it is not registered for this topic, so you need the permission Describe on the cluster"};
+  }
+
   // The subjects with this name in all contexts.
   Result<std::vector<std::string>> namesakes(const std::string& subject, bool with_deleted) const REQUIRES(loading_) {
     const Result<nlohmann::json> listed = client_.get("/subjects?subjectPrefix=" + percent_encoded(":*:" + subject) +
@@ -231,7 +278,7 @@ class CachingRegistry final : public Registry {
   }
 
   const Clock& clock_;
-  const bool is_built_in_;
+  const bool is_built_in_, is_confined_;
   Mutex loading_;  // Taken before mutex_, and held during requests.
   const schema_client::Client client_ GUARDED_BY(loading_);
   TimePoint failures_paid_at_ GUARDED_BY(loading_) = TimePoint::min();
@@ -246,7 +293,11 @@ class CachingRegistry final : public Registry {
 }  // namespace
 
 std::unique_ptr<Registry> Registry::over(schema_client::Client client, const Clock& clock, bool is_built_in) {
-  return std::make_unique<CachingRegistry>(std::move(client), clock, is_built_in);
+  return std::make_unique<CachingRegistry>(std::move(client), clock, is_built_in, /*is_confined=*/false);
+}
+
+std::unique_ptr<Registry> Registry::confined_to_topics(schema_client::Client client, const Clock& clock) {
+  return std::make_unique<CachingRegistry>(std::move(client), clock, /*is_built_in=*/false, /*is_confined=*/true);
 }
 
 }  // namespace millrace::browse

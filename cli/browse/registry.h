@@ -26,6 +26,9 @@ class Registry {
 
   // Sends no request. The clock must outlive the registry.
   static std::unique_ptr<Registry> over(schema_client::Client client, const Clock& clock, bool is_built_in = false);
+  // For people with fewer permissions than the client's login. It finds only the schemas that are registered for the
+  // topic of the given subject, because a writer can put any ID into a record.
+  static std::unique_ptr<Registry> confined_to_topics(schema_client::Client client, const Clock& clock);
   virtual ~Registry() = default;
 
   // The subject may be "". It lets the registry choose between contexts, which have their own IDs.

@@ -75,6 +75,24 @@ TEST_F(RegistryTest, references_are_bounded) {
                   .context.ends_with("more than 1000 direct and indirect references."));
 }
 
+TEST_F(RegistryTest, a_confined_registry_finds_only_the_schemas_of_the_topic) {
+  const schema_client::Client client([](const schema_client::Call& call) -> Result<schema_client::Reply> {
+    if (call.target.starts_with("/schemas/ids/1/versions"))
+      return schema_client::Reply{200, R"([{"subject": ":.eu:bank-loans-bank.Loan", "version": 1}])"};
+    if (call.target.ends_with("/ids")) return schema_client::Reply{200, R"([{"context": ".eu", "id": 1}])"};
+    return schema_client::Reply{200, R"({"schema": "\"long\""})"};
+  });
+  const auto registry = Registry::confined_to_topics(client, clock_);
+  for (const SchemaId& id : {SchemaId{1}, SchemaId{0, "095d71cf-1255-6b9d-5e33-0ad575b3df5d"}}) {
+    EXPECT_TRUE(registry->find(id, "bank-loans-value"));
+    for (const char* const subject : {"shop-value", "bank-value", ""}) {
+      const auto found = registry->find(id, subject);
+      ASSERT_FALSE(found) << subject;
+      EXPECT_EQ(found.error().code, Errc::permission_denied);
+    }
+  }
+}
+
 TEST_F(RegistryTest, wrong_settings_are_refused) {
   EXPECT_FALSE(open({{"bearer.auth.token", "a\r\nb: c"}}));
   EXPECT_FALSE(open({{"basic.auth.user.info", "a"}}));

@@ -111,6 +111,7 @@ Reply Console::answer(const Call& call) {
     registry = options_.registry ? options_.registry
                                  : browse::Registry::over(schema_client::over_kafka((*worker)->session->cluster()),
                                                           (*worker)->world.clock, /*is_built_in=*/true);
+    if (shares_registry() && !check_describe_cluster(*(*worker)->session)) registry = options_.confined_registry;
   }
   Reply reply = route(call, **worker);
   accounts_.give_back(*std::move(worker));

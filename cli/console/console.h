@@ -19,6 +19,8 @@ struct ConsoleOptions {
   bool is_in_pod = false;
   RegistryChoice registry_choice{};
   std::shared_ptr<browse::Registry> registry{};  // the one with that URL; all logins share its credentials
+  // The same, for logins without Describe on the cluster. It must be set if `registry` and `has_login` are.
+  std::shared_ptr<browse::Registry> confined_registry{};
 };
 
 std::string where_of(const ClusterCommand& command);

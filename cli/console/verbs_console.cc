@@ -32,12 +32,15 @@ Result<tls::KeyPair> console_keys(World& world, const ConsoleFlags& flags) {
   return keys;
 }
 
-Result<std::unique_ptr<browse::Registry>> open_registry(World& world, const ConsoleFlags& flags) {
-  TRY_ASSIGN(schema_client::HttpOptions http, http_options_of(world, flags.options.registry_choice));
+Status open_registries(World& world, ConsoleOptions& options) {
+  TRY_ASSIGN(schema_client::HttpOptions http, http_options_of(world, options.registry_choice));
   http.request_timeout = std::chrono::seconds(3);
   http.reply_bytes_max = size_t{4} << 20;
   TRY_ASSIGN(schema_client::Client client, schema_client::over_http(world.fs, http));
-  return browse::Registry::over(std::move(client), world.clock);
+  options.registry = browse::Registry::over(std::move(client), world.clock);
+  TRY_ASSIGN(schema_client::Client second, schema_client::over_http(world.fs, http));
+  options.confined_registry = browse::Registry::confined_to_topics(std::move(second), world.clock);
+  return ok();
 }
 
 Result<std::unique_ptr<Console>> start_console(Session& session, const ConsoleFlags& flags) {
@@ -50,9 +53,7 @@ Result<std::unique_ptr<Console>> start_console(Session& session, const ConsoleFl
   if (!flags.key.empty()) {
     TRY_ASSIGN(options.web.keys, console_keys(world, flags));
   }
-  if (!options.registry_choice.url.empty()) {
-    TRY_ASSIGN(options.registry, open_registry(world, flags));
-  }
+  if (!options.registry_choice.url.empty()) TRY(open_registries(world, options));
   options.target = session.target();
   if (!flags.in_cluster.empty()) {
     const std::vector<std::string_view> parts = split(flags.in_cluster, '/');

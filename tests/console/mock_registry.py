@@ -58,7 +58,7 @@ class MockRegistry:
             self._schemas.append(made)
             return made
 
-    def answer(self, target: str, body: Document | None) -> Document | None:
+    def answer(self, target: str, body: Document | None) -> Document | list[Document] | None:
         path, _, query = target.partition("?")
         match [urllib.parse.unquote(part) for part in path.split("/")[1:]]:
             case ["subjects", subject, "versions"] if body:
@@ -71,6 +71,9 @@ class MockRegistry:
                 found = self._find(subject=subject, version=version)
             case ["schemas", "ids", number]:
                 found = self._find(id=number)
+            case ["schemas", "ids", number, "versions"]:
+                used = self._find(id=number)
+                return [{"subject": used["subject"], "version": used["version"]}] if used else None
             case ["schemas", "guids", guid]:
                 found = self._find(guid=guid)
             case _:
