@@ -1,7 +1,12 @@
 #include "cli/console/accounts.h"
 
+#include <algorithm>
+#include <map>
+#include <nlohmann/json.hpp>
+
 #include "broker/base/host_port.h"
 #include "broker/base/strings.h"
+#include "broker/tls/base64.h"
 #include "broker/tls/crypto.h"
 
 namespace millrace::cli {
@@ -24,6 +29,29 @@ std::string jaas_option(const std::string& name, std::string_view value) {
 }
 
 }  // namespace
+
+std::optional<size_t> login_to_end(const std::vector<std::string_view>& users, std::string_view user) {
+  std::map<std::string_view, size_t> counts{{user, 1}};
+  for (const std::string_view one : users) ++counts[one];
+  if (counts.at(user) <= kLoginsOfUserMax && users.size() < kLoginsMax) return std::nullopt;
+  const auto first_of_most = std::ranges::max_element(users, {}, [&](std::string_view one) { return counts.at(one); });
+  return static_cast<size_t>(first_of_most - users.begin());
+}
+
+// Only the claims count, because one signature has many spellings.
+std::string name_of_token(std::string_view token) {
+  constexpr size_t kDigestBytes = 8;
+  const std::vector<std::string_view> parts = split(token, '.');
+  std::string identity(parts.size() == 3 ? parts[1] : token);
+  std::ranges::replace(identity, '-', '+');
+  std::ranges::replace(identity, '_', '/');
+  identity.append((4 - identity.size() % 4) % 4, '=');
+  const nlohmann::json claims =
+      nlohmann::json::parse(tls::from_base64(identity).value_or(""), nullptr, /*allow_exceptions=*/false);
+  if (const auto subject = claims.find("sub"); subject != claims.end() && subject->is_string())
+    identity = subject->get<std::string>();
+  return "Token " + to_hex(tls::digest(tls::Hash::sha256, identity).substr(0, kDigestBytes));
+}
 
 void set_login(ClientSettings& settings, const std::string& user, const std::string& password) {
   settings["sasl.oauthbearer.token.endpoint.url"] = "";
@@ -61,11 +89,11 @@ Result<std::string> Accounts::log_in(const std::string& user, const std::string&
 
 std::string Accounts::admit(std::shared_ptr<const Account> account, TimePoint expires) {
   const MutexLock lock(mutex_);
-  const auto is_same_user = [&](const Entry& entry) { return entry.account->user == account->user; };
-  if (static_cast<size_t>(std::count_if(entries_.begin(), entries_.end(), is_same_user)) >= kLoginsOfUserMax) {
-    entries_.erase(std::find_if(entries_.begin(), entries_.end(), is_same_user));
-  }
-  if (entries_.size() >= kLoginsMax) entries_.pop_front();
+  std::vector<std::string_view> users;
+  users.reserve(entries_.size());
+  for (const Entry& entry : entries_) users.emplace_back(entry.account->user);
+  if (const std::optional<size_t> index = login_to_end(users, account->user))
+    entries_.erase(std::next(entries_.begin(), static_cast<ptrdiff_t>(*index)));
   entries_.push_back({tls::secret_text(kTokenCharacters), std::move(account), expires});
   return entries_.back().token;
 }
@@ -78,10 +106,11 @@ void Accounts::log_out(const std::string& token) {
 std::shared_ptr<const Account> Accounts::find(const std::string& token) {
   const MutexLock lock(mutex_);
   entries_.remove_if([now = world_.clock.now()](const Entry& entry) { return entry.expires <= now; });
-  for (const Entry& entry : entries_) {
-    if (tls::is_same_secret(entry.token, token)) return entry.account;
-  }
-  return nullptr;
+  const auto found =
+      std::ranges::find_if(entries_, [&](const Entry& entry) { return tls::is_same_secret(entry.token, token); });
+  if (found == entries_.end()) return nullptr;
+  entries_.splice(entries_.end(), entries_, found);
+  return found->account;
 }
 
 Result<std::unique_ptr<Worker>> Accounts::borrow(const std::shared_ptr<const Account>& account) {

@@ -1,8 +1,11 @@
 #pragma once
 
 #include <list>
+#include <optional>
 #include <set>
 #include <sstream>
+#include <string_view>
+#include <vector>
 
 #include "cli/browse/registry.h"
 #include "cli/console/server/sharing.h"
@@ -58,10 +61,17 @@ class Accounts {
   const Target target_;
   console::Slots logging_in_;
   Mutex mutex_;                                  // No other lock is held with it.
-  std::list<Entry> entries_ GUARDED_BY(mutex_);  // oldest first
+  std::list<Entry> entries_ GUARDED_BY(mutex_);  // least recently used first
   std::list<std::unique_ptr<Worker>> idle_ GUARDED_BY(mutex_);
   std::set<std::string> brokers_up_ GUARDED_BY(mutex_);  // as the last session saw them
 };
+
+// The index of the login that must make room for a new one of `user`, if any. `users` has the user of each login, the
+// least recently used first. The user who has the most logins loses one, so that nobody can crowd out the others.
+std::optional<size_t> login_to_end(const std::vector<std::string_view>& users, std::string_view user);
+
+// The same name for all access tokens of one subject. It can be trusted once a broker has accepted the token.
+std::string name_of_token(std::string_view token);
 
 // Replaces the credentials in the settings. With OAUTHBEARER, the password is the access token.
 void set_login(ClientSettings& settings, const std::string& user, const std::string& password);

@@ -4,7 +4,6 @@
 
 #include "broker/base/strings.h"
 #include "broker/schemas/client/subjects.h"
-#include "broker/tls/crypto.h"
 #include "cli/browse/browse.h"
 #include "cli/console/actions.h"
 #include "cli/console/connector_pages.h"
@@ -125,7 +124,7 @@ Reply Console::log_in(const Call& call) {
   std::string user = call.arguments.text("username"), password = call.arguments.text("password");
   if (mechanism == kafka_client::kOAuthBearer) {  // The brokers would not check a name that comes with a token.
     password = std::string(trim(password));
-    user = "Token " + to_hex(tls::digest(tls::Hash::sha256, password).substr(0, 4));
+    user = name_of_token(password);
   }
   const Result<std::string> token = accounts_.log_in(user, password);
   if (token) return reply_of(Json{{"token", *token}});

@@ -1,6 +1,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "broker/tls/base64.h"
+#include "cli/console/accounts.h"
 #include "cli/console/broker_samples.h"
 #include "cli/console/manifest_edits.h"
 #include "operator/api/schema.h"
@@ -69,6 +71,33 @@ TEST(ManifestEdits, ASchemaOwnsItsTextItsLevelAndItsOwnVersion) {
   EXPECT_THAT(manifest_after("schema-set-level", R"({"name":"a","set":"NONE"})"), HasSubstr("compatibility: NONE"));
   EXPECT_EQ(manifest_after("schema-delete", R"({"name":"a","version":"1"})"), "direct");
   EXPECT_EQ(manifest_after("schema-delete", R"({"name":"a","version":"2"})"), "");
+}
+
+TEST(ConsoleLogins, TheUserWithTheMostLoginsMakesRoom) {
+  std::vector<std::string> names{"anna"};
+  const auto log_in = [&](const std::string& user) {
+    const std::vector<std::string_view> users(names.begin(), names.end());
+    if (const auto index = login_to_end(users, user)) names.erase(names.begin() + static_cast<ptrdiff_t>(*index));
+    names.push_back(user);
+  };
+  for (int i = 0; i < 100; ++i) log_in("paul");
+  EXPECT_EQ(names.size(), 33U);
+  for (int i = 0; i < 1000; ++i) log_in("shop." + std::to_string(i % 200));
+  EXPECT_EQ(names.size(), 256U);
+  EXPECT_EQ(names.front(), "anna");
+}
+
+TEST(ConsoleLogins, TheTokensOfOneSubjectHaveOneName) {
+  const auto name = [](const std::string& claims, const std::string& signature) {
+    std::string text = tls::to_base64(claims);
+    std::erase(text, '=');
+    return name_of_token("e30." + text + "." + signature);
+  };
+  EXPECT_EQ(name(R"({"sub":"anna","exp":1})", "abcd"), name(R"({"sub":"anna","exp":22})", "efgh"));
+  EXPECT_NE(name(R"({"sub":"anna"})", "abcd"), name(R"({"sub":"paul"})", "abcd"));
+  EXPECT_EQ(name(R"({"client_id":"a"})", "abcd"), name(R"({"client_id":"a"})", "ab    cd"));
+  EXPECT_NE(name(R"({"client_id":"a"})", "abcd"), name(R"({"client_id":"b"})", "abcd"));
+  EXPECT_NE(name_of_token("one"), name_of_token("other"));
 }
 
 TEST(BrokerSamples, AddUpSeriesWhateverTheirLabelsContain) {
