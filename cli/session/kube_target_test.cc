@@ -2,6 +2,7 @@
 
 #include "broker/base/strings.h"
 #include "cli/objects/cli_test_support.h"
+#include "cli/session/owners.h"
 #include "operator/desired/secret.h"
 
 namespace millrace::cli {
@@ -58,6 +59,28 @@ class KubeTargetTest : public CliTest {
   Target target_;
   kube::http::PortForwarder::Router router_;
 };
+
+TEST_F(KubeTargetTest, a_resource_outside_the_prefixes_of_its_namespace_owns_nothing) {
+  add("KafkaCluster", "default", "shared", R"({"topicNamespaces":["*"],"userNamespaces":["*"],
+    "namespacePrefixes":[{"namespace":"*","prefixes":["{namespace}."]}]})",
+      "{}");
+  const Target target{
+      .objects = *StateDir(world_, "/d").open_store(), .name_space = "default", .cluster_name = "shared"};
+  const auto owned = [&](const char* kind, const char* field, const char* suffix, Json spec) {
+    spec["clusterRef"] = {{"name", "shared"}, {"namespace", "default"}};
+    for (const auto& [name_space, name] : {std::pair("shop", "shop.a"), {"shop", "bank.a"}, {"default", "bank.b"}}) {
+      spec[field] = std::string(name) + suffix;
+      add(kind, name_space, name, spec.dump().c_str(), "{}");
+    }
+    std::string names;
+    const Owners owners = list_owners(target, kind).value_or({});
+    for (const auto& [name, text] : owners) names.append(name).append(" ");
+    return names;
+  };
+  EXPECT_EQ(owned("KafkaTopic", "topicName", "", Json::object()), "bank.b shop.a ");
+  EXPECT_EQ(owned("KafkaUser", "group", "", Json::object()), "Group:bank.b Group:shop.a ");
+  EXPECT_EQ(owned("KafkaSchema", "subject", "-key", Json{{"schema", "{}"}}), "bank.b-key shop.a-key ");
+}
 
 TEST_F(KubeTargetTest, a_user_logs_in_at_an_internal_listener_unless_another_is_named) {
   EXPECT_EQ(choose({.as_user = "anna", .listener = "public"}), "node:30000");

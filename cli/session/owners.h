@@ -11,7 +11,7 @@ namespace millrace::cli {
 // memory.
 using Owners = std::map<std::string, std::string>;
 
-// `target` must have objects.
+// `target` must have objects. An object whose namespace may not use the name owns nothing, and is left out.
 Result<Owners> list_owners(const Target& target, const std::string& kind);
 
 }  // namespace millrace::cli
