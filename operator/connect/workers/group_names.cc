@@ -39,6 +39,16 @@ std::string shared_name(const GroupNames& a, const GroupNames& b) {
   return "";
 }
 
+// Without ACLs, workers go on using the names of a prefix that their namespace has lost.
+GroupNames names_kept_by(const kube::Object& connect, const api::KafkaCluster& cluster) {
+  GroupNames names = group_names_of(connect, cluster);
+  if (!cluster.authorization.enabled) return names;
+  for (std::string* const name : {&names.id, &names.config_topic, &names.offset_topic, &names.status_topic}) {
+    if (!why_outside_prefixes(*name, connect, cluster).empty()) name->clear();
+  }
+  return names;
+}
+
 // The lowest rank keeps a name.
 std::string rank_for_names(const kube::Object& connect) {
   return (recorded_names(connect).id.empty() ? "1" : "0") + connect.text_at({"metadata", "creationTimestamp"}) +
@@ -114,7 +124,7 @@ std::optional<plan::Condition> rival_for_names(const kube::Object& connect, cons
   const GroupNames names = group_names_of(connect, cluster);
   for (const kube::Object& other : others) {
     if (other.key() == connect.key() || rank_for_names(other) > rank_for_names(connect)) continue;
-    const std::string shared = shared_name(names, group_names_of(other, cluster));
+    const std::string shared = shared_name(names, names_kept_by(other, cluster));
     if (shared.empty()) continue;
     const bool may_take =
         !other.is_deleting() && admits_workers(cluster, other.name_space()) && !fault_of_names(other, cluster);

@@ -51,6 +51,17 @@ TEST_F(GroupNamesTest, a_tenant_stays_within_its_prefixes_and_keeps_what_it_has_
   EXPECT_EQ(fault(make("kafka", "etl", "spec: {groupId: any}")), "");
 }
 
+TEST_F(GroupNamesTest, with_authorization_names_go_with_their_prefix) {
+  const kube::Object former = make("old", "x", "status: {groupId: pay.x}");
+  const kube::Object successor = make("new", "x", "spec: {groupId: pay.x}");
+  cluster_.namespace_prefixes = {{"new", {"pay."}}};
+  EXPECT_TRUE(loses(successor, former));
+  cluster_.authorization.enabled = true;
+  EXPECT_FALSE(loses(successor, former));
+  cluster_.namespace_prefixes.push_back({"old", {"pay."}});
+  EXPECT_TRUE(loses(successor, former));
+}
+
 TEST_F(GroupNamesTest, topics_must_differ_and_fit) {
   EXPECT_EQ(fault(make("a", "x", "spec: {configStorageTopic: t, statusStorageTopic: t}")), "InvalidSpec");
   EXPECT_EQ(fault(make("a", "x", "spec: {groupId: " + std::string(245, 'g') + "}")), "InvalidSpec");
