@@ -9,6 +9,7 @@
 #include "operator/desired/keys.h"
 #include "operator/desired/security.h"
 #include "operator/desired/user_secret.h"
+#include "operator/plan/users/user_plan.h"
 
 namespace millrace::kafka_connect {
 
@@ -73,6 +74,9 @@ Result<WorkerLogin> login_as(kube::Client& kube, const api::KafkaUser& user, con
     return no_login(stalled("UserNotUsable", who + " belongs to " + user.cluster.to_string() + ", not to " +
                                                  cluster.object.key().to_string()));
   }
+  // The status reports the missing ACLs of this login, and a team can write the Secret of a user that is refused.
+  if (const std::string why = plan::why_refused(user, cluster); !why.empty())
+    return no_login(stalled("UserNotUsable", who + " is not allowed: " + why));
   const desired::Entrance entrance = desired::entrance_of(user, cluster);
   if (entrance.listener == nullptr || entrance.login == nullptr) {
     return no_login(stalled(

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "operator/api/kafka_user.h"
+#include "operator/connect/workers/login.h"
 #include "operator/connect/workers/plugins.h"
 #include "operator/connect/workers/workers_test_support.h"
 #include "operator/desired/user_secret.h"
@@ -137,6 +138,25 @@ TEST_F(WorkersTest, a_fault_is_named_and_leaves_workers_running_until_the_user_s
   expect("replicas: 0", "ClusterNotFound", "a/k");
   EXPECT_EQ(pod(0).uid(), "");
   EXPECT_EQ(get("KafkaConnect", "etl").text_at({"status", "groupId"}), "a.etl.connect");
+}
+
+TEST_F(WorkersTest, workers_get_no_login_as_a_user_of_another_team) {
+  put("KafkaCluster", "k",
+      "spec: {listeners: [{name: plain, tls: true, authentication: [{type: scram-sha-512}]}], userNamespaces: [a], "
+      "namespacePrefixes: [{namespace: a, prefixes: [a.]}]}");
+  Json elsewhere = get("KafkaCluster", "k").json();
+  elsewhere["metadata"]["namespace"] = "kafka";
+  specify("userRef: {name: u}");
+  const auto reason_for = [&](const std::string& name) {
+    put("KafkaUser", "u",
+        "spec: {clusterRef: {name: k, namespace: kafka}, authentication: [{type: scram-sha-512}], username: " + name +
+            "}");
+    const api::KafkaConnect connect = api::KafkaConnect::from(get("KafkaConnect", "etl")).value();
+    const api::KafkaCluster cluster = api::KafkaCluster::from(kube::Object(elsewhere)).value();
+    return read_worker_login(client_, connect, cluster, false).value().fault.value_or(plan::Condition()).reason;
+  };
+  EXPECT_EQ(reason_for("a.app"), "WaitingForUser");
+  EXPECT_EQ(reason_for("bank.app"), "UserNotUsable");
 }
 
 TEST_F(WorkersTest, all_clients_get_the_login_and_a_new_authority_restarts_the_workers) {
