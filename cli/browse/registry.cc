@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <nlohmann/json.hpp>
+#include <optional>
 
 #include "broker/base/mutex.h"
 #include "broker/base/url.h"
@@ -104,33 +105,48 @@ std::string_view topic_before_dash(std::string_view subject) {
   return name.substr(0, dash == std::string_view::npos ? 0 : dash);
 }
 
+// Whether the list has a subject of the topic. With a `context`, only the subjects in it count.
+bool has_subject_of(const nlohmann::json& uses, std::string_view topic, std::optional<std::string_view> context) {
+  for (const nlohmann::json& one : uses) {
+    const auto name = one.find("subject");
+    if (name == one.end() || !name->is_string()) continue;
+    const auto& subject = name->get_ref<const std::string&>();
+    if (topic_before_dash(subject) == topic && (!context || schema_client::parts_of(subject).context == *context))
+      return true;
+  }
+  return false;
+}
+
+// The versions that have the ID, as the registry resolves it for a subject or a context.
+Result<nlohmann::json> uses_of_id(const schema_client::Client& client, const std::string& number,
+                                  const std::string& scope) {
+  const std::string target = "/schemas/ids/" + number + "/versions?deleted=true";
+  Result<nlohmann::json> uses = client.get(target + "&subject=" + percent_encoded(scope));
+  if (!uses && uses.error().code == Errc::not_found) uses = client.get(target);
+  if (!uses && uses.error().code == Errc::not_found) return nlohmann::json::array();
+  return uses;
+}
+
 // Whether a subject of the same topic has the schema. Errors are those of schema_client::Client.
 Result<bool> is_registered_for(const schema_client::Client& client, const SchemaId& id, const std::string& subject) {
   constexpr size_t kContextsMax = 10;
   const std::string_view topic = topic_before_dash(subject);
   if (topic.empty()) return false;
-  std::vector<std::string> numbers;
   if (id.guid.empty()) {
-    numbers.push_back(id.to_string());
-  } else {
-    TRY_ASSIGN(const nlohmann::json listed, client.get("/schemas/guids/" + id.guid + "/ids"));
-    for (const nlohmann::json& one : listed) {
-      const auto number = one.find("id");
-      if (number != one.end() && number->is_number_unsigned() && numbers.size() < kContextsMax)
-        numbers.push_back(number->dump());
-    }
+    TRY_ASSIGN(const nlohmann::json uses, uses_of_id(client, id.to_string(), subject));
+    return has_subject_of(uses, topic, std::nullopt);
   }
-  for (const std::string& number : numbers) {
-    const std::string target = "/schemas/ids/" + number + "/versions?deleted=true";
-    Result<nlohmann::json> uses = client.get(target + "&subject=" + percent_encoded(subject));
-    if (!uses && uses.error().code == Errc::not_found) uses = client.get(target);
-    if (!uses && uses.error().code == Errc::not_found) continue;
-    if (!uses) return uses.error();
-    for (const nlohmann::json& one : *uses) {
-      const auto name = one.find("subject");
-      if (name != one.end() && name->is_string() && topic_before_dash(name->get_ref<const std::string&>()) == topic)
-        return true;
-    }
+  TRY_ASSIGN(const nlohmann::json listed, client.get("/schemas/guids/" + id.guid + "/ids"));
+  size_t asked = 0;
+  for (const nlohmann::json& one : listed) {
+    const auto number = one.find("id"), context = one.find("context");
+    if (number == one.end() || !number->is_number_unsigned() || context == one.end() || !context->is_string()) continue;
+    if (++asked > kContextsMax) break;
+    // Each context has its own IDs, so the same number is another schema elsewhere.
+    std::string_view name = context->get_ref<const std::string&>();
+    if (name.starts_with('.')) name.remove_prefix(1);
+    TRY_ASSIGN(const nlohmann::json uses, uses_of_id(client, number->dump(), ":." + std::string(name) + ":"));
+    if (has_subject_of(uses, topic, name)) return true;
   }
   return false;
 }

@@ -93,6 +93,26 @@ TEST_F(RegistryTest, a_confined_registry_finds_only_the_schemas_of_the_topic) {
   }
 }
 
+TEST_F(RegistryTest, a_confined_registry_looks_a_guid_up_in_its_own_context) {
+  for (const bool has_context : {true, false}) {
+    const schema_client::Client client([&](const schema_client::Call& call) -> Result<schema_client::Reply> {
+      if (call.target.ends_with("/ids")) return schema_client::Reply{200, R"([{"context": ".eu", "id": 1}])"};
+      if (!call.target.starts_with("/schemas/ids/1/versions"))
+        return schema_client::Reply{200, R"({"schema": "\"long\""})"};
+      if (has_context && call.target.contains(".eu"))
+        return schema_client::Reply{200, R"([{"subject": ":.eu:bank-value", "version": 1}])"};
+      return schema_client::Reply{200, R"([{"subject": "shop-value", "version": 1}])"};
+    });
+    const auto registry = Registry::confined_to_topics(client, clock_);
+    const SchemaId guid{0, "095d71cf-1255-6b9d-5e33-0ad575b3df5d"};
+    EXPECT_TRUE(registry->find(SchemaId{1}, "shop-value"));
+    EXPECT_EQ(registry->find(guid, "bank-value").has_value(), has_context);
+    const auto found = registry->find(guid, "shop-value");
+    ASSERT_FALSE(found);
+    EXPECT_EQ(found.error().code, Errc::permission_denied);
+  }
+}
+
 TEST_F(RegistryTest, wrong_settings_are_refused) {
   EXPECT_FALSE(open({{"bearer.auth.token", "a\r\nb: c"}}));
   EXPECT_FALSE(open({{"basic.auth.user.info", "a"}}));
