@@ -122,6 +122,10 @@ Reply Console::log_in(const Call& call) {
   if (!call.is_post) return reply_of(Json{{"mechanism", mechanism}});
   if (!options_.has_login) return console::refusal(404, "this console has no logins");
   std::string user = call.arguments.text("username"), password = call.arguments.text("password");
+  // Who has a login may send larger requests, but a token's claims are parsed before any broker has checked them.
+  constexpr size_t kCredentialBytesMax = 16U << 10;
+  if (user.size() + password.size() > kCredentialBytesMax)
+    return console::refusal(413, "the credentials are larger than 16 KiB");
   if (mechanism == kafka_client::kOAuthBearer) {  // The brokers would not check a name that comes with a token.
     password = std::string(trim(password));
     user = name_of_token(password);

@@ -162,6 +162,7 @@ class Interface(SecuredBroker):
                                                  "a login")
             console.post("/api/actions/topic-create", {"name": user})
             console.post("/api/actions/schema-register", {"subject": f"{user}-value", "type": "avro", "text": '"int"'})
+        console.post("/api/login", {"username": "red", "password": "x" * 20_000}, 413)
         for user, other in (("red", "blue"), ("blue", "red")):
             console.token = tokens[user]
             until(lambda user=user: self.topics(console, "") == [user], f"{user} sees only its topic")
