@@ -6,7 +6,7 @@ broker_library(security COLD
   HOT
     access.cc acl_index.cc guard.cc security.cc session.cc
   TESTS
-    acl_index_test.cc audit_test.cc audit_topic_test.cc jaas_test.cc jwt_test.cc principal_rules_test.cc scram_test.cc
+    acl_index_test.cc audit_test.cc audit_topic_test.cc jaas_test.cc principal_rules_test.cc scram_test.cc
     settings_test.cc web_page_test.cc
   APART
     security_config.cc

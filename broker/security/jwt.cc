@@ -101,8 +101,6 @@ bool is_distributed(const Json& claims, std::string_view path) {
   return names->contains(path);
 }
 
-}  // namespace
-
 // A token whose groups are not all known is refused, because an ACL may deny one of the others.
 Result<UserGroups> groups_in(const Json& claims, const std::string& name) {
   if (name.empty()) return UserGroups();
@@ -127,6 +125,8 @@ Result<UserGroups> groups_in(const Json& claims, const std::string& name) {
   groups.erase(std::unique(groups.begin(), groups.end()), groups.end());
   return std::make_shared<const std::vector<std::string>>(std::move(groups));
 }
+
+}  // namespace
 
 Result<std::vector<SigningKey>> parse_key_set(std::string_view json) {
   const Json set = parsed(normalize_text(json));

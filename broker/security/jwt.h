@@ -1,6 +1,5 @@
 #pragma once
 
-#include <nlohmann/json_fwd.hpp>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -37,9 +36,6 @@ struct Claims {
   std::string key_digest;  // of the key that has signed the token
   UserGroups groups;       // null without TokenRules::groups_claim
 };
-
-// The groups in the claim `name` of a token's claims. Null if `name` is empty. Error: permission_denied.
-Result<UserGroups> groups_in(const nlohmann::json& claims, const std::string& name);
 
 // Errors: not_found if no key has the token's id, permission_denied for all else.
 Result<Claims> verify_token(std::string_view token, const std::vector<SigningKey>& keys, const TokenRules& rules,

@@ -54,16 +54,21 @@ class Groups(SecureTest):
         self.assertEqual(write(self.login(resource_access={"shop": {}, "shop.kafka": {"roles": ["dev"]}}), "t"), 0)
         self.assertEqual(write(self.login(**{"resource_access.shop.kafka.roles": ["dev"]}), "t"), 0)
         self.assertEqual(write(self.login(resource_access=["dev"], roles=["dev"]), "t"), TOPIC_DENIED)
-        self.assertRaises(Refused, self.login, sub="paul", _claim_names={"resource_access": "src1"})
+        for name in ("resource_access", "resource_access.shop.kafka", "resource_access.shop.kafka.roles"):
+            self.assertRaises(Refused, self.login, sub="paul", _claim_names={name: "src1"})
+        self.assertEqual(write(self.login(_claim_names={"resource": "src1", "roles": "src1"}), "t"), TOPIC_DENIED)
 
     def test_a_token_that_may_hide_a_group_does_not_log_in(self):
         self.open()
         for cause, claims in (("not a list", {"groups": ["dev", 7]}), ("not a list", {"groups": {"name": "interns"}}),
                               ("more than 1000", {"groups": [str(number) for number in range(1001)]}),
-                              ("too many groups", {"_claim_names": {"groups": "src1"}}), ("too many groups", {"hasgroups": True})):
+                              ("too many groups", {"_claim_names": {"groups": "src1"}}), ("too many groups", {"hasgroups": True}),
+                              ("too many groups", {"groups": [], "_claim_names": {"groups": "src1"}}),
+                              ("too many groups", {"groups": [], "hasgroups": True})):
             with self.subTest(cause):
                 self.assertRaises(Refused, self.login, sub="paul", **claims)
                 self.audit(event="login_failed", detail=cause)
+        self.assertEqual(write(self.login(groups=[], hasgroups=False), "t"), TOPIC_DENIED)
 
     def test_a_reauthentication_changes_the_groups_of_an_open_connection(self):
         self.open()
