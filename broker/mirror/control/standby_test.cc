@@ -90,6 +90,17 @@ TEST_F(FollowOfDeletedTopic, it_ends_when_the_source_says_that_it_lacks_the_topi
   EXPECT_FALSE(is_pending());
 }
 
+TEST_F(FollowOfDeletedTopic, an_older_source_is_not_told_to_follow_a_copy_with_another_id) {
+  MirroredTopic entry = *find_mirrored(*context_.image(), id_);
+  entry.source_id = Uuid::from_random(3, 4);
+  put(entry);
+  EXPECT_FALSE(run(tell_source(watch_, source_, MirroredTopic::Message::follow)));
+  EXPECT_EQ(follows_, 0U);
+  listed_.knows_standby_topic_ids = true;
+  EXPECT_TRUE(run(tell_source(watch_, source_, MirroredTopic::Message::follow)));
+  EXPECT_EQ(follows_, 1U);
+}
+
 using TenantsCopyInPrimary = ControlTest;
 
 TEST_F(TenantsCopyInPrimary, it_counts_as_skipped_once_the_standby_has_promoted_it) {

@@ -85,6 +85,31 @@ TEST_F(TruncationDecisions, only_divergence_and_lost_tombstones_are_cut) {
   EXPECT_EQ(started().cuts, (Cuts{{kFirst, Offset{60}}, {kSecond, kNoOffset}}));
 }
 
+TEST_F(TruncationDecisions, no_records_are_saved_once_the_id_has_passed_to_another_topic) {
+  cut_first_at(Offset{60});
+  create("t.diverged.1", entry_.saved_in, 2);
+  put(entry_);
+  survey_.topics[entry_.saved_in][kFirst] = {.log_start = Offset{0}, .high_watermark = Offset{0}, .log_end = Offset{0}};
+  bool passes = false;
+  int saves = 0;
+  context_.call_broker = [&](BrokerId, Step step, const Bytes&, Duration, const auto& done) {
+    if (step == Step::save) {
+      ++saves;
+      return done(metadata::encode_value(Offset{100}));
+    }
+    if (passes) {
+      record(metadata::RemoveTopicRecord{.id = id_});
+      create("of.another.team", id_, 2);
+    }
+    done(metadata::encode_value(ReadResponse()));
+  };
+  EXPECT_TRUE(run(continue_truncation(watch_, survey_)));
+  EXPECT_EQ(saves, 1);
+  passes = true;
+  EXPECT_FALSE(run(continue_truncation(watch_, survey_)));
+  EXPECT_EQ(saves, 1);
+}
+
 TEST_F(TruncationDecisions, only_a_topic_that_is_being_copied_is_cut) {
   diverge_first();
   for (const Stage stage : {Stage::promoted, Stage::read_only, Stage::saving, Stage::truncating, Stage::receiving}) {

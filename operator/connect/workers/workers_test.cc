@@ -1,11 +1,16 @@
 #include <algorithm>
 
 #include <gtest/gtest.h>
+#include <openssl/pkcs12.h>
 
+#include "broker/tls/openssl.h"
+#include "broker/tls/stores.h"
 #include "operator/api/kafka_user.h"
 #include "operator/connect/workers/login.h"
 #include "operator/connect/workers/plugins.h"
+#include "operator/connect/workers/rest_keys.h"
 #include "operator/connect/workers/workers_test_support.h"
+#include "operator/desired/authorities.h"
 #include "operator/desired/user_secret.h"
 
 namespace millrace::kafka_connect {
@@ -138,6 +143,22 @@ TEST_F(WorkersTest, a_fault_is_named_and_leaves_workers_running_until_the_user_s
   expect("replicas: 0", "ClusterNotFound", "a/k");
   EXPECT_EQ(pod(0).uid(), "");
   EXPECT_EQ(get("KafkaConnect", "etl").text_at({"status", "groupId"}), "a.etl.connect");
+}
+
+// Its author chooses how long it takes to open such a store.
+TEST(WorkersKeys, pkcs12_in_a_secret_that_a_team_can_write_is_not_opened) {
+  constexpr Timestamp kNowMs = 1'800'000'000'000;
+  RestKeys keys = renewed_keys({}, "a.svc", kNowMs).value();
+  const tls::Owned<PKCS12, PKCS12_free> store(PKCS12_create(
+      "", "rest", tls::key_in(keys.key).get(), tls::certificate_in(keys.certificate).get(), nullptr, 0, 0, 0, 0, 0));
+  std::string bytes(static_cast<size_t>(i2d_PKCS12(store.get(), nullptr)), '\0');
+  unsigned char* end = tls::writable_octets(bytes);
+  i2d_PKCS12(store.get(), &end);
+  EXPECT_TRUE(tls::read_keystore(bytes));
+  EXPECT_FALSE(desired::pair_in(bytes));
+  EXPECT_EQ(renewed_keys(keys, "a.svc", kNowMs).value().key, keys.key);
+  keys.key = bytes;
+  EXPECT_NE(renewed_keys(keys, "a.svc", kNowMs).value().certificate, keys.certificate);
 }
 
 TEST_F(WorkersTest, workers_get_no_login_as_a_user_of_another_team) {
