@@ -66,8 +66,9 @@ class Accounts {
   std::set<std::string> brokers_up_ GUARDED_BY(mutex_);  // as the last session saw them
 };
 
-// The index of the login that must make room for a new one of `user`, if any. `users` has the user of each login, the
-// least recently used first. The user who has the most logins loses one, so that nobody can crowd out the others.
+// Chooses the login to end when a new login of `user` would exceed a limit, and returns its index in `users`.
+// `users` has the user name of each open login, ordered by the time of its last use. The choice is the least recently
+// used login of the user who has the most, so that one user's many logins do not end those of other users.
 std::optional<size_t> login_to_end(const std::vector<std::string_view>& users, std::string_view user);
 
 // The same name for all access tokens of one subject. It can be trusted once a broker has accepted the token.

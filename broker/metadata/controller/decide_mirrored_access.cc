@@ -68,8 +68,8 @@ Status add_change(Records& records, const ControllerState& state, const FollowAc
   at_source.insert(command.kept.begin(), command.kept.end());
   // What a primary and its standby both have follows the primary, also after they have switched.
   const bool adopts = (command.is_paired && command.is_from_administrator) || following.was_primary;
-  // A denial that several sources have stays until the last of them has lifted it, and a permission that was deleted
-  // here stays deleted for all of them. A primary is not overruled by the mirrors of other standbys.
+  // A denial that several sources have stays until the last of them has lifted it. A primary is not overruled by the
+  // mirrors of other standbys.
   std::vector<const Mirror*> others, with_topics, copying;
   for (const auto& [name, other] : mirrors_of(image).by_name) {
     if (name == mirror->name || other->acls.empty()) continue;
